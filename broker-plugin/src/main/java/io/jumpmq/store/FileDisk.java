@@ -4,22 +4,29 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A directory of the file system. What goes wrong is told with the file's name. */
 final class FileDisk implements Disk {
     private static final String UNFINISHED = ".tmp";
     private static final int ZEROS = 256 << 10;
 
+    /** A disk does one thing after the other: a confirm waits behind so much of a new file, and not behind all of it. */
+    private static final int ZEROS_PER_FLUSH = 4 * ZEROS;
+
     private final Path directory;
 
     /** Whether the directory may have to be made before the first file. */
     private boolean isMissing;
+
+    private volatile @Nullable FileStore fileStore;
 
     private FileDisk(Path directory, boolean isMissing) {
         this.directory = directory;
@@ -70,6 +77,9 @@ final class FileDisk implements Disk {
             for (long at = 0; at < size; at += zeros.limit()) {
                 zeros.clear().limit((int) Math.min(zeros.capacity(), size - at));
                 writeFully(channel, zeros, at);
+                if (at > 0 && at % ZEROS_PER_FLUSH == 0) {
+                    channel.force(false);
+                }
             }
             writeFully(channel, head, 0);
         });
@@ -152,7 +162,12 @@ final class FileDisk implements Disk {
     @Override
     public long usableBytes() throws IOException {
         try {
-            return Files.getFileStore(directory).getUsableSpace();
+            FileStore known = fileStore;
+            if (known == null) {
+                known = Files.getFileStore(directory); // Reads the table of all that is mounted.
+                fileStore = known;
+            }
+            return known.getUsableSpace();
         } catch (IOException e) {
             throw FileFailure.of(directory, "asked how much room it has", e);
         }

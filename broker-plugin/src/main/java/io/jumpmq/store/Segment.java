@@ -1,6 +1,5 @@
 package io.jumpmq.store;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -32,7 +31,7 @@ final class Segment {
     long liveBytes;
 
     /** What a restart has to know of it. */
-    ByteArrayOutputStream summary = new ByteArrayOutputStream();
+    final Varints summary = new Varints();
 
     Segment(long number, Disk.File file) throws IOException {
         this.number = number;

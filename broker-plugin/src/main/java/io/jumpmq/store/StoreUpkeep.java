@@ -74,8 +74,7 @@ final class StoreUpkeep {
         while (sealed != null) {
             Segment segment = sealed;
             files.run(() -> messageDisk.replace(
-                    Summary.name(segment.number),
-                    Summary.file(segment.summary.toByteArray(), segment.number, segment.end)));
+                    Summary.name(segment.number), Summary.file(segment.summary.take(), segment.number, segment.end)));
             sealed = segments.segments().nextSealed();
         }
         Segment useless = segments.compact();

@@ -1,7 +1,6 @@
 package io.jumpmq.store;
 
 import io.jumpmq.broker.DamagedMessage;
-import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -45,51 +44,50 @@ final class Summary {
         return name.endsWith(SUFFIX);
     }
 
-    static void message(
-            ByteArrayOutputStream out, long queue, long position, long offset, int size, int body, int deliveries) {
-        out.write(Records.MESSAGE);
-        Varints.put(out, queue);
-        Varints.put(out, position);
-        Varints.put(out, offset / Records.ALIGNMENT);
-        Varints.put(out, size / Records.ALIGNMENT);
-        Varints.put(out, body);
-        Varints.put(out, deliveries);
+    static void message(Varints out, long queue, long position, long offset, int size, int body, int deliveries) {
+        out.put(Records.MESSAGE);
+        out.put(queue);
+        out.put(position);
+        out.put(offset / Records.ALIGNMENT);
+        out.put(size / Records.ALIGNMENT);
+        out.put(body);
+        out.put(deliveries);
     }
 
-    static void deleted(ByteArrayOutputStream out, long queue, long position) {
-        out.write(Records.DELETED);
-        Varints.put(out, queue);
-        Varints.put(out, position);
+    static void deleted(Varints out, long queue, long position) {
+        out.put(Records.DELETED);
+        out.put(queue);
+        out.put(position);
     }
 
-    static void rangeDeleted(ByteArrayOutputStream out, long queue, long first, long last) {
-        out.write(Records.RANGE_DELETED);
-        Varints.put(out, queue);
-        Varints.put(out, first);
-        Varints.put(out, last);
+    static void rangeDeleted(Varints out, long queue, long first, long last) {
+        out.put(Records.RANGE_DELETED);
+        out.put(queue);
+        out.put(first);
+        out.put(last);
     }
 
-    static void queueDeleted(ByteArrayOutputStream out, long queue) {
-        out.write(Records.QUEUE_DELETED);
-        Varints.put(out, queue);
+    static void queueDeleted(Varints out, long queue) {
+        out.put(Records.QUEUE_DELETED);
+        out.put(queue);
     }
 
-    static void returned(ByteArrayOutputStream out, long queue, long position, int deliveries) {
-        out.write(Records.RETURNED);
-        Varints.put(out, queue);
-        Varints.put(out, position);
-        Varints.put(out, deliveries);
+    static void returned(Varints out, long queue, long position, int deliveries) {
+        out.put(Records.RETURNED);
+        out.put(queue);
+        out.put(position);
+        out.put(deliveries);
     }
 
-    static void damaged(ByteArrayOutputStream out, DamagedMessage message, long offset, int size, int body) {
-        out.write(Records.DAMAGED);
-        Varints.put(out, message.queue());
-        Varints.put(out, message.position());
-        Varints.put(out, Segment.number(message.file()));
-        Varints.put(out, message.offset() / Records.ALIGNMENT);
-        Varints.put(out, offset / Records.ALIGNMENT);
-        Varints.put(out, size / Records.ALIGNMENT);
-        Varints.put(out, body);
+    static void damaged(Varints out, DamagedMessage message, long offset, int size, int body) {
+        out.put(Records.DAMAGED);
+        out.put(message.queue());
+        out.put(message.position());
+        out.put(Segment.number(message.file()));
+        out.put(message.offset() / Records.ALIGNMENT);
+        out.put(offset / Records.ALIGNMENT);
+        out.put(size / Records.ALIGNMENT);
+        out.put(body);
     }
 
     /** The file's content. */

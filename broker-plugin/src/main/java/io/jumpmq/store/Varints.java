@@ -1,8 +1,8 @@
 package io.jumpmq.store;
 
-import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /** Whole numbers in as few bytes as they need: LEB128, seven bits a byte, the lowest first. */
 final class Varints {
@@ -10,15 +10,31 @@ final class Varints {
     private static final int MORE = 0x80;
     private static final int MAX_SHIFT = 63;
 
-    private Varints() {}
+    private static final int MAX_BYTES = 10;
+    private static final byte[] NONE = {};
 
-    static void put(ByteArrayOutputStream out, long number) {
+    private byte[] bytes = NONE;
+    private int size;
+
+    /** Appends a number. Not thread-safe. */
+    void put(long number) {
+        if (size + MAX_BYTES > bytes.length) {
+            bytes = Arrays.copyOf(bytes, 2 * (size + MAX_BYTES));
+        }
         long rest = number;
         while ((rest & ~SEVEN_BITS) != 0) {
-            out.write((int) ((rest & SEVEN_BITS) | MORE));
+            bytes[size++] = (byte) (rest | MORE);
             rest >>>= 7;
         }
-        out.write((int) rest);
+        bytes[size++] = (byte) rest;
+    }
+
+    /** All that was put, which takes no memory here any more. */
+    byte[] take() {
+        byte[] taken = Arrays.copyOf(bytes, size);
+        bytes = NONE;
+        size = 0;
+        return taken;
     }
 
     /**

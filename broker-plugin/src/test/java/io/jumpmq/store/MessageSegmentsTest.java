@@ -121,7 +121,7 @@ class MessageSegmentsTest {
                     if (sealed != null) {
                         disk.replace(
                                 Summary.name(sealed.number),
-                                Summary.file(sealed.summary.toByteArray(), sealed.number, sealed.end));
+                                Summary.file(sealed.summary.take(), sealed.number, sealed.end));
                     }
                 }
                 default -> flush();

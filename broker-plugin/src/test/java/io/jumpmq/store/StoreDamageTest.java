@@ -118,7 +118,7 @@ class StoreDamageTest {
                     files.messages()
                             .replace(
                                     Summary.name(sealed.number),
-                                    Summary.file(sealed.summary.toByteArray(), sealed.number, sealed.end));
+                                    Summary.file(sealed.summary.take(), sealed.number, sealed.end));
                 }
             }
         }
