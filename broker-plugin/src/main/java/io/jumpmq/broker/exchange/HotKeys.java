@@ -25,6 +25,9 @@ public final class HotKeys {
     private final Map<KeyBytes, Count> counts = new HashMap<>();
     private long sampled;
 
+    /** The count of the keys that gave up their places last. */
+    private long evicted;
+
     /**
      * A key that comes often.
      *
@@ -50,18 +53,18 @@ public final class HotKeys {
         KeyBytes key = new KeyBytes(bytes.length <= LONGEST_KEY ? bytes : Arrays.copyOf(bytes, LONGEST_KEY));
         Count count = counts.get(key);
         if (count == null) {
-            count = new Count();
             if (counts.size() == COUNTERS) {
-                Map.Entry<KeyBytes, Count> least = least();
-                counts.remove(least.getKey());
-                count.count = least.getValue().count;
-                count.error = count.count;
+                evictLeast();
             }
+            count = new Count();
+            count.count = evicted;
+            count.error = evicted;
             counts.put(key, count);
         }
         count.count++;
         if (++sampled == FADE_AT) {
             sampled /= 2;
+            evicted /= 2;
             counts.values().forEach(each -> {
                 each.count /= 2;
                 each.error /= 2;
@@ -69,10 +72,10 @@ public final class HotKeys {
         }
     }
 
-    private Map.Entry<KeyBytes, Count> least() {
-        return counts.entrySet().stream()
-                .min(Comparator.comparingLong(entry -> entry.getValue().count))
-                .orElseThrow();
+    /** All that have the least count go at once: when keys hardly repeat, that is one search for a hundred of them. */
+    private void evictLeast() {
+        evicted = counts.values().stream().mapToLong(each -> each.count).min().orElseThrow();
+        counts.values().removeIf(each -> each.count == evicted);
     }
 
     /** The keys that make at least this share of the messages, the hottest first. */
