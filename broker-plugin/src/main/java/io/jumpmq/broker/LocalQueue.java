@@ -45,6 +45,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     /** A queue is throttled if its consumers take one a millisecond: those that are slow by themselves gain nothing when publishers pause. */
     private static final double FAST_PER_MILLI = 1;
 
+    /** A large message counts once more for each so many bytes. */
+    private static final long LARGE_BYTES = 64 << 10;
+
     private static final long SAMPLE_MILLIS = 10;
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -495,7 +498,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         long now = home.nowMillis();
         if (now - sampledMillis >= SAMPLE_MILLIS) {
             long deliveries = core.counters().delivered() + core.counters().deliveredNoAck();
-            consumersAreFast = deliveries - sampledDeliveries >= FAST_PER_MILLI * (now - sampledMillis);
+            long weight = 1 + core.readyBytes() / Math.max(1, core.ready()) / LARGE_BYTES;
+            consumersAreFast = (deliveries - sampledDeliveries) * weight >= FAST_PER_MILLI * (now - sampledMillis);
             sampledDeliveries = deliveries;
             sampledMillis = now;
             throttleBytes = broker.memory().throttleBytes();

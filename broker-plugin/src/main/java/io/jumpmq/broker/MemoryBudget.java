@@ -14,6 +14,9 @@ public final class MemoryBudget {
     /** What is at hand, at most: with more of it nothing is faster, but the heap is larger by several times as much. */
     private static final long MAX_AT_HAND_BYTES = 64 << 20;
 
+    /** A queue with less than this ready is not behind. */
+    private static final long MIN_THROTTLE_BYTES = 64 << 10;
+
     private volatile long limitBytes;
     private final Runnable onSpent;
     private final ConnectionMemory connections;
@@ -84,11 +87,11 @@ public final class MemoryBudget {
     }
 
     /**
-     * With how much ready a queue should have its publishers go slower, if its consumers are fast: as much as is left of a quarter of
+     * With how much ready a queue should have its publishers go slower, if its consumers are fast: as much as is left of a sixteenth of
      * what may be at hand. So many queues share what one alone may have, and none of them gets long. Any thread.
      */
     long throttleBytes() {
-        return Math.max(SOME_BYTES, atHandBytes() / 4 - heldBytes.get());
+        return Math.max(MIN_THROTTLE_BYTES, atHandBytes() / 16 - heldBytes.get());
     }
 
     /** How much one queue should hold at most, if it can page out. Any thread. */

@@ -30,10 +30,10 @@ class MemoryBudgetTest {
 
     @Test
     void queuesAreThrottledTheSoonerTheMoreAllHold() {
-        assertEquals(16 * MIB, large.throttleBytes());
-        large.add(10 * MIB);
-        assertEquals(6 * MIB, large.throttleBytes());
+        assertEquals(4 * MIB, large.throttleBytes());
+        large.add(3 * MIB);
+        assertEquals(MIB, large.throttleBytes());
         large.add(1000 * MIB);
-        assertEquals(256 << 10, large.throttleBytes());
+        assertEquals(64 << 10, large.throttleBytes());
     }
 }

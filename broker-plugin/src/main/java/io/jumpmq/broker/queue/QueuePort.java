@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface QueuePort {
     /** How much may be on its way to a subscriber's socket, in bytes of {@link Message#footprint}. */
-    int WINDOW_BYTES = 1 << 20;
+    int WINDOW_BYTES = 256 << 10;
 
     /** As the catalog has it. */
     String name();

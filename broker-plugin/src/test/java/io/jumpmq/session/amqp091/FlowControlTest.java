@@ -76,6 +76,15 @@ class FlowControlTest {
         assertThat(state(publisher)).isEqualTo(ConnectionInfo.State.RUNNING);
     }
 
+    @Test
+    void consumersOfLargeMessagesAreFastByWhatTheyTakeInBytes() {
+        publish(200);
+        consume();
+        broker.advance(30); // Less than a message for each millisecond, but 2 MB in all.
+        publish(2);
+        assertThat(publisher.pauseMillis()).isPositive();
+    }
+
     private void publish(int count) {
         for (int i = 0; i < count; i++) {
             tell(publisher, out -> {
