@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
@@ -26,6 +27,10 @@ final class MemoryRelease {
     /** It takes about a millisecond for each MiB in use. */
     private static final long MAX_USED_BYTES = 256L << 20;
 
+    private static final String MIN_FREE = "MinHeapFreeRatio";
+    private static final String MAX_FREE = "MaxHeapFreeRatio";
+    private static final String FREE_PERCENT_AT_REST = "20";
+
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
     private long collections;
@@ -45,7 +50,7 @@ final class MemoryRelease {
                 TimeUnit.SECONDS.sleep(LOOK_SECONDS);
                 MemoryUsage heap = heap();
                 if (isDue(countCollections(), heap.getCommitted()) && heap.getUsed() <= MAX_USED_BYTES) {
-                    System.gc();
+                    shrinkHeap();
                     trimNativeHeap();
                     settled(heap().getCommitted());
                 }
@@ -53,6 +58,18 @@ final class MemoryRelease {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Under load the heap has room to spare, which saves collections; now it keeps little. */
+    private static void shrinkHeap() {
+        HotSpotDiagnosticMXBean options = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+        String min = options.getVMOption(MIN_FREE).getValue();
+        String max = options.getVMOption(MAX_FREE).getValue();
+        options.setVMOption(MIN_FREE, "0");
+        options.setVMOption(MAX_FREE, FREE_PERCENT_AT_REST);
+        System.gc();
+        options.setVMOption(MAX_FREE, max);
+        options.setVMOption(MIN_FREE, min);
     }
 
     private static void trimNativeHeap() {
