@@ -1,63 +1,62 @@
 #!/bin/sh
 # What a message costs that passes through another node than its queue's home: CPU of all three nodes, in µs per message published and consumed.
 #
-#   cluster.sh [ROUNDS]
+#   [BROKER=rabbitmq] [TRANSIENT=600000] [PERSISTENT=150000] cluster.sh [ROUNDS]
 #
-# 48 queues of one ring are at home on the first node. Round 0 only warms up.
-rounds=${1:-3}
-BASE=${BASE:-27200}
-root=$(cd "$(dirname "$0")/../../.." && pwd)
-JUMPMQ=${JUMPMQ:-$root/jumpmq}
-. "$root/docs/examples/nodes.sh"
+# 48 queues of one ring are at home on the first node. The first rounds warm up.
+rounds=${1:-7}
+. "$(dirname "$0")/brokers.sh"
 transient=${TRANSIENT:-600000}
-persistent=${PERSISTENT:-100000}
+persistent=${PERSISTENT:-150000}
+alone=4
 
-uri() {
-    echo "amqp://guest:guest@127.0.0.1:$((base + 10 * $1))"
-}
-
-# CPU that the nodes have taken, in ms.
-cpu() {
-    for number in 1 2 3; do cat "/proc/$(cat "$folder/n$number.pid")/stat"; done \
-        | awk -v hz="$(getconf CLK_TCK)" '{ sub(/.*\) /, ""); sum += $12 + $13 } END { printf "%d", sum * 1000 / hz }'
-}
-
-# declare_queues PREFIX [OPTION…]: on the first node.
+# declare_queues NODE PREFIX
 declare_queues() {
-    prefix=$1
-    shift
-    "$jumpmq" perf -h "$(uri 1)" -t x-consistent-hash -e "$prefix" --queue-pattern "$prefix-%d" --queue-pattern-to 48 -y 0 -C 1 "$@" >/dev/null
+    home=$(uri "$1") prefix=$2
+    "$jumpmq" perf -h "$home" -t x-consistent-hash -e "$prefix" --queue-pattern "$prefix-%d" --queue-pattern-to 48 -y 48 -C 1 --durable >/dev/null
 }
 
-# pass PREFIX PUBLISHER CONSUMER COUNT [OPTION…]: publishes at one node and consumes at one; µs per message.
+# pass PREFIX PUBLISHER CONSUMER COUNT [OPTION…]: publishes at one node and consumes at one; what the publisher says.
 pass() {
-    prefix=$1 consumed=$3 count=$4
-    publisher=$(uri "$2")
+    prefix=$1 publisher=$(uri "$2") consumer=$(uri "$3") count=$4
     shift 4
-    before=$(cpu)
-    "$jumpmq" perf -h "$(uri "$consumed")" -p --queue-pattern "$prefix-%d" --queue-pattern-to 48 -x 0 -y 48 -q 200 -D "$count" >/dev/null &
-    consumer=$!
-    "$jumpmq" perf -h "$publisher" -p -e "$prefix" -K -s 1000 -y 0 -C "$count" "$@" >/dev/null
-    wait $consumer
-    echo "$before $(cpu) $count" | awk '{ printf "%.2f", ($2 - $1) * 1000 / $3 }'
+    "$jumpmq" perf -h "$consumer" -p --queue-pattern "$prefix-%d" --queue-pattern-to 48 -x 0 -y 48 -q 200 -D "$count" >/dev/null &
+    consuming=$!
+    sleep 1 # Without consumers it would be a backlog that is measured.
+    "$jumpmq" perf -h "$publisher" -p -e "$prefix" -K -s 1000 -y 0 -C "$count" "$@"
+    wait $consuming
+}
+
+# As pass; µs per message.
+cost() {
+    [ "$2" = $alone ] && nodes=$alone || nodes="1 2 3"
+    before=$(cpu $nodes)
+    pass "$@" >/dev/null
+    echo "$before $(cpu $nodes) $4" | awk '{ printf "%.2f", ($2 - $1) * 1000 / $3 }'
 }
 
 # confirm_p50 NODE: at 1,000 persistent messages a second, in µs.
 confirm_p50() {
-    "$jumpmq" perf -h "$(uri "$1")" -p -e kept -K -s 1000 -y 0 -r 1000 -c 1000 -f persistent -z 5 \
-        | sed -n 's/^confirm latency .* 50% \([0-9,]*\),.*/\1/p'
+    pass kept "$1" 1 2000 -r 1000 -c 1000 -f persistent | sed -n 's/^confirm latency .* 50% \([0-9,]*\),.*/\1/p'
 }
 
-three
-declare_queues fast
-declare_queues kept --durable -f persistent
-for round in $(seq 0 "$rounds"); do
+declare_queues 1 fast
+declare_queues 1 kept
+if is_jumpmq; then
+    "$jumpmq" server --host 127.0.0.1 --port $((base + 10 * alone)) --management-port 0 --prometheus-port 0 \
+        --data-dir "$folder/n$alone" >"$folder/n$alone.log" 2>&1 &
+    echo $! >"$folder/n$alone.pid"
+    await_clients $alone
+    declare_queues $alone fast
+fi
+for round in $(seq "$rounds"); do
     echo "round $round, µs of CPU per message"
-    echo "  transient                       $(pass fast 1 1 "$transient")"
-    echo "  published at another node       $(pass fast 2 1 "$transient")"
-    echo "  consumed at another node        $(pass fast 1 2 "$transient")"
-    echo "  persistent, confirmed           $(pass kept 1 1 "$persistent" -f persistent -c 2000)"
-    echo "  published at another node       $(pass kept 2 1 "$persistent" -f persistent -c 2000)"
+    ! is_jumpmq || echo "  transient, a node on its own    $(cost fast $alone $alone "$transient")"
+    echo "  transient                       $(cost fast 1 1 "$transient")"
+    echo "  published at another node       $(cost fast 2 1 "$transient")"
+    echo "  consumed at another node        $(cost fast 1 2 "$transient")"
+    echo "  persistent, confirmed           $(cost kept 1 1 "$persistent" -f persistent -c 2000)"
+    echo "  published at another node       $(cost kept 2 1 "$persistent" -f persistent -c 2000)"
     echo "  confirm p50 at 1,000/s, µs      $(confirm_p50 1)"
     echo "  published at another node       $(confirm_p50 2)"
 done

@@ -28,9 +28,10 @@ import java.util.stream.Collectors;
  * Brokers run already, on Linux and on this machine; {@code jumpmq perf} loads one after the other for {@code SECONDS} (3) at each point.
  * {@code JUMPMQ} names the launcher, {@code ./jumpmq} by default. A single file of Java, which Java runs as it is:
  *
- * <pre>java stats-tests/src/bench/java/io/jumpmq/bench/Scale.java queues|connections|publishers|sizes PICTURE NAME=URI,PID[,MOST] …</pre>
+ * <pre>java stats-tests/src/bench/java/io/jumpmq/bench/Scale.java queues|connections|publishers|sizes|cores PICTURE NAME=URI,PID[,MOST] …</pre>
  *
- * <p>{@code PID} is the process whose CPU and memory count; beyond {@code MOST} a broker is left out.
+ * <p>{@code PID} is the process whose CPU and memory count; beyond {@code MOST} a broker is left out. Publishers at full rate wait
+ * for confirms: what lies in a socket has cost nothing yet.
  */
 public final class Scale {
     private static final String LAUNCHER = System.getenv().getOrDefault("JUMPMQ", "./jumpmq");
@@ -38,6 +39,8 @@ public final class Scale {
 
     /** Connections that are opened together. */
     private static final int BATCH = 100;
+
+    private static final int CORES = Runtime.getRuntime().availableProcessors();
 
     private Scale() {}
 
@@ -47,7 +50,7 @@ public final class Scale {
             @Override
             String load(int x) {
                 return "-e ring-" + x + " -t x-consistent-hash --queue-pattern ring-" + x + "-%d --queue-pattern-to "
-                        + x + " --queue-args x-max-length=100 -y 0 -K -s 1000";
+                        + x + " --queue-args x-max-length=100 -y 0 -K -s 1000 -c 2000";
             }
         },
         /** Besides a publisher and a consumer that have 5,000 messages a second, all others are idle. */
@@ -60,13 +63,21 @@ public final class Scale {
         PUBLISHERS("publishers to one queue", 1, 3, 10, 30, 100) {
             @Override
             String load(int x) {
-                return "-u scale --durable -a -s 1000 -x " + x;
+                return "-u scale --durable -a -s 1000 -x " + x + " -c " + 2_000 / x;
             }
         },
         SIZES("bytes of a body", 16, 128, 1 << 10, 8 << 10, 64 << 10, 1 << 20) {
             @Override
             String load(int x) {
-                return "-u scale --durable -a -s " + x;
+                return "-u scale --durable -a -s " + x + " -c " + Math.min(2_000, (8 << 20) / x);
+            }
+        },
+        /** The broker is held to so many by {@code taskset}; the curve ends with those that this machine has. */
+        CORES("cores", 1, 2, 4, 8, 16) {
+            @Override
+            String load(int x) {
+                return "-e cores -t x-consistent-hash --durable --queue-pattern cores-%d --queue-pattern-to 16"
+                        + " -y 16 -a -K -s 1000 -c 1000 -x " + 2 * x;
             }
         };
 
@@ -101,6 +112,10 @@ public final class Scale {
             return Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
         }
 
+        void holdTo(int cores) throws IOException, InterruptedException {
+            run(List.of("taskset", "--all-tasks", "--pid", "--cpu-list", "0-" + (cores - 1), String.valueOf(pid)));
+        }
+
         long residentMegabytes() throws IOException {
             return number("VmRSS:\\s+(\\d+)", Files.readString(Path.of("/proc/" + pid + "/status"))) >> 10;
         }
@@ -118,7 +133,13 @@ public final class Scale {
         System.out.println("| " + curve.axis + " | "
                 + brokers.stream().map(Broker::name).collect(Collectors.joining(" | ")) + " |");
         System.out.println("|---|" + "---|".repeat(brokers.size()));
+        for (Broker broker : brokers) {
+            measure(curve, curve.points[0], broker); // For its compiler.
+        }
         for (int x : curve.points) {
+            if (curve == Curve.CORES && x > CORES) {
+                break;
+            }
             StringJoiner row = new StringJoiner(" | ", "| ", " |").add(format("%,d", x));
             for (Broker broker : brokers) {
                 if (x > broker.most) {
@@ -137,16 +158,22 @@ public final class Scale {
     private static Cost measure(Curve curve, int x, Broker broker) throws Exception {
         List<Socket> idle = new ArrayList<>();
         try {
+            if (curve == Curve.CORES) {
+                broker.holdTo(x);
+            }
             while (curve == Curve.CONNECTIONS && idle.size() < x - 2) {
                 connect(broker, Math.min(x - 2 - idle.size(), BATCH), idle);
             }
-            load(curve.load(x) + " -C 1", broker); // Declares, and has the broker's compiler know what comes.
+            load(curve.load(x) + " -C 1", broker); // Declares.
             long before = broker.cpuTicks();
             String result = load(curve.load(x) + " -p -z " + SECONDS, broker);
             long ticks = broker.cpuTicks() - before;
             long messages = number("\"sent\" : (\\d+)", result);
             return new Cost(ticks * 1e4 / messages, messages / Double.parseDouble(SECONDS), broker.residentMegabytes());
         } finally {
+            if (curve == Curve.CORES) {
+                broker.holdTo(CORES);
+            }
             for (Socket socket : idle) {
                 socket.close();
             }
@@ -157,9 +184,13 @@ public final class Scale {
         List<String> command =
                 new ArrayList<>(List.of(LAUNCHER, "perf", "--format", "json", "--uri", broker.uri.toString()));
         command.addAll(List.of(options.split(" ", -1)));
-        Process perf = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String result = new String(perf.getInputStream().readAllBytes(), UTF_8);
-        if (perf.waitFor() != 0) {
+        return run(command);
+    }
+
+    private static String run(List<String> command) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String result = new String(process.getInputStream().readAllBytes(), UTF_8);
+        if (process.waitFor() != 0) {
             throw new IOException(String.join(" ", command) + "\n" + result);
         }
         return result;

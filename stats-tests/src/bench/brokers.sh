@@ -1,0 +1,45 @@
+# For the scripts beside it: three nodes of JumpMQ, or with BROKER=rabbitmq three of RabbitMQ as Debian installs it, on the same ports.
+BASE=${BASE:-27200}
+root=$(cd "$(dirname "$0")/../../.." && pwd)
+JUMPMQ=${JUMPMQ:-$root/jumpmq}
+. "$root/docs/examples/nodes.sh"
+
+is_jumpmq() {
+    [ "${BROKER:-jumpmq}" = jumpmq ]
+}
+
+uri() {
+    echo "amqp://guest:guest@127.0.0.1:$((base + 10 * $1))"
+}
+
+# cpu NUMBER…: what these nodes have taken, in ms.
+cpu() {
+    for node; do cat "/proc/$(cat "$folder/n$node.pid")/stat"; done \
+        | awk -v hz="$(getconf CLK_TCK)" '{ sub(/.*\) /, ""); sum += $12 + $13 } END { printf "%d", sum * 1000 / hz }'
+}
+
+await_clients() {
+    for _ in $(seq 60); do
+        sleep 1
+        "$jumpmq" perf -h "$(uri "$1")" -u "ready-$1" -C 1 >/dev/null 2>&1 && return
+    done
+    cat "$folder/n$1.log" >&2
+    exit 1
+}
+
+three_of_rabbitmq() {
+    export ERL_EPMD_PORT="$base" ERL_EPMD_ADDRESS=127.0.0.1
+    epmd &
+    echo $! >"$folder/ports.pid"
+    echo '[rabbitmq_consistent_hash_exchange].' >"$folder/plugins"
+    echo 'cluster_formation.classic_config.nodes.1 = n1@localhost' >"$folder/rabbitmq.conf"
+    for number in 1 2 3; do
+        HOME=$folder RABBITMQ_CONF_ENV_FILE=$folder/none RABBITMQ_CONFIG_FILE=$folder/rabbitmq.conf RABBITMQ_NODENAME=n$number@localhost \
+            RABBITMQ_NODE_IP_ADDRESS=127.0.0.1 RABBITMQ_NODE_PORT=$((base + 10 * number)) RABBITMQ_DIST_PORT=$((base + 10 * number + 3)) \
+            RABBITMQ_MNESIA_BASE=$folder RABBITMQ_LOG_BASE=$folder RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins \
+            RABBITMQ_PID_FILE=$folder/n$number.pid /usr/lib/rabbitmq/bin/rabbitmq-server >"$folder/n$number.log" 2>&1 </dev/null &
+        await_clients "$number"
+    done
+}
+
+if is_jumpmq; then three; else three_of_rabbitmq; fi

@@ -1,0 +1,39 @@
+#!/bin/sh
+# What three nodes take at rest, how fast they agree on changes, and how long a fourth takes to join a large catalog.
+#
+#   [BROKER=rabbitmq] catalog.sh [ROUNDS]
+rounds=${1:-3}
+. "$(dirname "$0")/brokers.sh"
+
+at_rest() {
+    sleep 30
+    before=$(cpu 1 2 3)
+    sleep 30
+    echo "$before $(cpu 1 2 3)" | awk '{ printf "at rest: %.2f %% of a core each; resident, MB:", ($2 - $1) / 3 / 300 }'
+    for number in 1 2 3; do awk '/VmRSS/ { printf " %d", $2 / 1024 }' "/proc/$(cat "$folder/n$number.pid")/status"; done
+    echo
+}
+
+join_large() {
+    queue='{"name":"q&","vhost":"/","durable":true}'
+    binding='{"source":"large","vhost":"/","destination":"q&","destination_type":"queue","routing_key":"100"}'
+    cat >"$folder/large.json" <<JSON
+{"exchanges": [{"name":"large","vhost":"/","type":"x-consistent-hash","durable":true}],
+ "queues": [$(seq 10000 | sed "s|.*|$queue|" | paste -sd,)], "bindings": [$(seq 10000 | sed "s|.*|$binding|" | paste -sd,)]}
+JSON
+    on 1 ctl -q import_definitions "$folder/large.json"
+    sleep 5
+    began=$(date +%s%N)
+    begin 4 --join 127.0.0.1:$((base + 13))
+    echo "a node joins 10,000 queues on 1,000,000 buckets: $((($(date +%s%N) - began) / 1000000)) ms until clients are let in"
+    on 4 ring check large
+}
+
+! is_jumpmq || at_rest
+for _ in $(seq "$rounds"); do
+    for number in 1 2; do
+        echo "through n$number: $(java -XX:TieredStopAtLevel=1 -cp "$root/broker-plugin/target/jumpmq.jar" \
+            "$root/broker-plugin/src/test/java/io/jumpmq/app/CatalogSpeed.java" "$(uri "$number")" | grep -v DEBUG | paste -sd ' ')"
+    done
+done
+! is_jumpmq || join_large
