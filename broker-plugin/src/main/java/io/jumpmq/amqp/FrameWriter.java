@@ -20,10 +20,13 @@ public final class FrameWriter {
     /** Opens a frame whose payload the caller writes next; {@link #end} closes it. */
     public static int begin(ByteBuf out, int type, int channel) {
         int start = out.writerIndex();
-        out.writeByte(type);
-        out.writeShort(channel);
-        out.writeInt(0);
+        prefix(out, type, channel, 0);
         return start;
+    }
+
+    private static void prefix(ByteBuf out, int type, int channel, int length) {
+        out.writeMedium(type << Short.SIZE | channel);
+        out.writeInt(length);
     }
 
     /** Closes the frame that {@link #begin} opened at {@code start}. */
@@ -34,20 +37,15 @@ public final class FrameWriter {
 
     /** The header and body frames of a content; none for an empty body. {@code properties} as {@link BasicProperties} has them. */
     public static void content(ByteBuf out, int channel, byte[] properties, byte[] body, int frameMax) {
-        out.writeByte(FrameReader.HEADER);
-        out.writeShort(channel);
-        out.writeInt(HEADER_FIXED + properties.length);
-        out.writeShort(CONTENT_CLASS);
-        out.writeShort(0);
+        prefix(out, FrameReader.HEADER, channel, HEADER_FIXED + properties.length);
+        out.writeInt(CONTENT_CLASS << Short.SIZE); // And a weight of 0.
         out.writeLong(body.length);
         out.writeBytes(properties);
         out.writeByte(FrameReader.END);
         int max = frameMax == 0 ? Integer.MAX_VALUE : frameMax - FrameReader.OVERHEAD;
         for (int from = 0; from < body.length; from += max) {
             int length = Math.min(max, body.length - from);
-            out.writeByte(FrameReader.BODY);
-            out.writeShort(channel);
-            out.writeInt(length);
+            prefix(out, FrameReader.BODY, channel, length);
             out.writeBytes(body, from, length);
             out.writeByte(FrameReader.END);
             if (max == Integer.MAX_VALUE) {

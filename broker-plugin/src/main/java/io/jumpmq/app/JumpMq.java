@@ -607,7 +607,7 @@ public final class JumpMq implements AutoCloseable {
         administer(new Command.DeletePolicy(vhost, name, false));
     }
 
-    private RunningBroker running() {
+    RunningBroker running() {
         RunningBroker running = broker;
         if (running == null) {
             throw new IllegalStateException("the broker is stopped");

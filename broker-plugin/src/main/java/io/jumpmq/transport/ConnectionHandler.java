@@ -36,10 +36,14 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         implements ConnectionOutput, ConnectionListener, Connections.Live {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.connection");
     private static final Logger AUDIT = LoggerFactory.getLogger("jumpmq.audit");
-    private static final long TICK_MILLIS = 1_000;
+    private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** However many connections a loop has, their ticks wake it only so often a second. */
+    private static final int TICK_SLOTS = 50;
+
     private static final int LOGGED_NAME = 100;
 
-    /** A write buffer is handed to the socket when it is this full, and begun with this much room. */
+    /** The largest write buffer, unless one message takes more. */
     private static final int BUFFER_BYTES = 64 << 10;
 
     /** While an answer is awaited, no more than this is read ahead. */
@@ -77,7 +81,12 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     // Written on the loop, read by whoever wants to end all connections of a user or to a virtual host.
     private volatile @Nullable String user;
     private volatile @Nullable String vhost;
-    private int expectedBytes = SMALL_BUFFER_BYTES;
+    /** What this turn has handed to the socket. */
+    private long turnBytes;
+
+    /** What a turn will write: as much as the last one, or half of what was expected of that. */
+    private long expectedBytes;
+
     private boolean retryDue;
     private boolean flushDue;
     private boolean closing;
@@ -128,7 +137,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
                 this,
                 this);
         connection = new ProtocolNegotiation(protocols, born, chosen -> connection = chosen);
-        ticking = ctx.executor().scheduleAtFixedRate(() -> run(tick), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+        long first = TICK_NANOS - Math.floorMod(System.nanoTime(), TICK_NANOS / TICK_SLOTS);
+        ticking = ctx.executor().scheduleAtFixedRate(() -> run(tick), first, TICK_NANOS, TimeUnit.NANOSECONDS);
     }
 
     private void tick() {
@@ -353,8 +363,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             loop.atTurnEnd(flush);
         }
         ByteBuf current = out;
-        if (current != null && current.writableBytes() < bytes && current.readableBytes() + bytes > BUFFER_BYTES) {
-            write(current);
+        if (current != null && current.writableBytes() < bytes) {
+            write(current); // To have it grow would copy it.
             current = null;
         }
         if (current == null) {
@@ -362,18 +372,17 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             if (ctx == null) {
                 throw new IllegalStateException("nothing is written before the socket is there");
             }
-            current = ctx.alloc().directBuffer(Math.max(bytes, expectedBytes));
+            long likely = Math.max(SMALL_BUFFER_BYTES, Math.max(expectedBytes, 2 * turnBytes));
+            current = ctx.alloc().directBuffer(Math.max(bytes, (int) Math.min(BUFFER_BYTES, likely)));
             out = current;
         }
-        current.ensureWritable(bytes);
         return current;
     }
 
-    /** Hands a buffer to the socket. The next one begins as large as this one became, or half of what was expected. */
+    /** Hands a buffer to the socket. */
     private void write(ByteBuf buffer) {
         out = null;
-        expectedBytes = Math.max(
-                SMALL_BUFFER_BYTES, Math.min(BUFFER_BYTES, Math.max(buffer.readableBytes(), expectedBytes / 2)));
+        turnBytes += buffer.readableBytes();
         counters.sent(buffer.readableBytes());
         if (context != null && lingering == null) {
             context.write(buffer, context.voidPromise());
@@ -388,6 +397,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (last != null) {
             write(last);
         }
+        expectedBytes = Math.min(BUFFER_BYTES, Math.max(turnBytes, expectedBytes / 2));
+        turnBytes = 0;
         ChannelHandlerContext ctx = context;
         if (ctx != null) {
             ctx.flush();

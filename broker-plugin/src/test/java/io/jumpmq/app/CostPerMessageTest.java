@@ -8,6 +8,8 @@ import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.amqp.Opening;
+import io.jumpmq.broker.Broker;
+import io.jumpmq.metrics.SocketCounters;
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -31,8 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * What a message of 1,000 bytes costs the broker, in what can be counted whatever else the machine does: memory that its threads allocate, how
- * often they sleep and are woken, what is appended to the log. The bounds are a quarter above what was usual when they were set, twice that for
- * sleeps, which depend on who is quicker: whoever exceeds one has made every message dearer.
+ * often they sleep and are woken, their system calls that read or write, what is appended to the log. The bounds are a quarter above what was usual when they were set, twice that for
+ * sleeps and for calls in batches, which depend on who is quicker: whoever exceeds one has made every message dearer.
  */
 @Timeout(300)
 class CostPerMessageTest {
@@ -77,8 +79,8 @@ class CostPerMessageTest {
     }
 
     /** What all of the broker's threads have done so far. */
-    private record Work(long allocatedBytes, long sleeps, long writtenBytes) {
-        static Work now() throws IOException {
+    private record Work(long allocatedBytes, long sleeps, long calls, long writtenBytes) {
+        static Work now(Broker broker) throws IOException {
             ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
             long[] ids = Arrays.stream(threads.getThreadInfo(threads.getAllThreadIds()))
                     .filter(thread -> thread != null && thread.getThreadName().startsWith(THREADS))
@@ -86,12 +88,15 @@ class CostPerMessageTest {
                     .toArray();
             long sleeps = 0;
             long written = 0;
+            SocketCounters sockets = broker.socketCounters(broker.loops().get(0));
+            long calls = sockets.reads() + sockets.writes(); // Linux counts neither recv nor send.
             try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
                 for (Path task : tasks) {
                     try {
                         String name = Files.readString(task.resolve("comm"));
                         if (name.startsWith(THREADS)) {
                             sleeps += number(task.resolve("status"), "voluntary_ctxt_switches:");
+                            calls += number(task.resolve("io"), "syscr:") + number(task.resolve("io"), "syscw:");
                         }
                         if (name.startsWith(WRITER)) {
                             written += number(task.resolve("io"), "wchar:");
@@ -101,7 +106,7 @@ class CostPerMessageTest {
                     }
                 }
             }
-            return new Work(Arrays.stream(threads.getThreadAllocatedBytes(ids)).sum(), sleeps, written);
+            return new Work(Arrays.stream(threads.getThreadAllocatedBytes(ids)).sum(), sleeps, calls, written);
         }
 
         private static long number(Path file, String name) throws IOException {
@@ -115,15 +120,17 @@ class CostPerMessageTest {
     }
 
     /** For each message. */
-    private record Cost(double allocatedBytes, double sleeps, double writtenBytes) {
+    private record Cost(double allocatedBytes, double sleeps, double calls, double writtenBytes) {
         static Cost of(Work before, Work after, int messages) {
             return new Cost(
                     (double) (after.allocatedBytes - before.allocatedBytes) / messages,
                     (double) (after.sleeps - before.sleeps) / messages,
+                    (double) (after.calls - before.calls) / messages,
                     (double) (after.writtenBytes - before.writtenBytes) / messages);
         }
 
-        void requireAtMost(double maxAllocatedBytes, double maxSleeps, double maxWrittenBytes) {
+        void requireAtMost(double maxAllocatedBytes, double maxSleeps, double maxCalls, double maxWrittenBytes) {
+            assertThat(calls).as("reads and writes for each message").isLessThanOrEqualTo(maxCalls);
             assertThat(allocatedBytes).as("bytes allocated for each message").isLessThanOrEqualTo(maxAllocatedBytes);
             assertThat(sleeps).as("sleeps of threads for each message").isLessThanOrEqualTo(maxSleeps);
             assertThat(writtenBytes).as("bytes written for each message").isLessThanOrEqualTo(maxWrittenBytes);
@@ -143,15 +150,15 @@ class CostPerMessageTest {
             FrameWriter.content(out, 1, properties, new byte[BODY_BYTES], 131_072);
         }
         byte[] bytes = ByteBufUtil.getBytes(out);
-        Work before = Work.now();
+        Work before = Work.now(broker.running().node().broker());
         for (int i = 1; i <= 2 * batches; i++) {
             socket.getOutputStream().write(bytes);
             answer.await(i * batch);
             if (i == batches) {
-                before = Work.now();
+                before = Work.now(broker.running().node().broker());
             }
         }
-        return Cost.of(before, Work.now(), batches * batch);
+        return Cost.of(before, Work.now(broker.running().node().broker()), batches * batch);
     }
 
     private int answered;
@@ -194,25 +201,25 @@ class CostPerMessageTest {
     @Test
     void transientMessagesInBatches() throws IOException {
         send(CONSUME);
-        cost(2_000, BATCH, TRANSIENT, this::awaitBodies).requireAtMost(1_600, 0.04, 0);
+        cost(2_000, BATCH, TRANSIENT, this::awaitBodies).requireAtMost(1_600, 0.04, 0.15, 0);
     }
 
     @Test
     void transientMessagesOneByOne() throws IOException {
         send(CONSUME);
-        cost(5_000, 1, TRANSIENT, this::awaitBodies).requireAtMost(2_300, 2, 0);
+        cost(5_000, 1, TRANSIENT, this::awaitBodies).requireAtMost(2_300, 2, 2.5, 0);
     }
 
     @Test
     void persistentMessagesInBatches() throws IOException {
         send(new Method.ConfirmSelect(false));
-        cost(500, BATCH, PERSISTENT, this::awaitConfirm).requireAtMost(1_950, 0.25, 1_350);
+        cost(500, BATCH, PERSISTENT, this::awaitConfirm).requireAtMost(1_950, 0.25, 0.2, 1_350);
     }
 
     /** Each is worth one flush: the note of what was flushed goes with the next message. */
     @Test
     void persistentMessagesOneByOne() throws IOException {
         send(new Method.ConfirmSelect(false));
-        cost(2_000, 1, PERSISTENT, this::awaitConfirm).requireAtMost(4_550, 7.2, 1_400);
+        cost(2_000, 1, PERSISTENT, this::awaitConfirm).requireAtMost(4_550, 7.2, 6.3, 1_400);
     }
 }

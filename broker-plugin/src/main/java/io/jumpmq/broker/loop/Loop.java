@@ -135,7 +135,8 @@ public final class Loop {
             do {
                 receiveOwn(rounds);
                 handOver();
-                rounds += runTurnEnds();
+                runTurnEnds();
+                rounds++;
             } while (hasPending());
         } catch (RuntimeException | Error e) {
             thread.failed(e); // Out of memory, most likely: nothing else here can fail.
@@ -201,10 +202,13 @@ public final class Loop {
         return turnEndCount > 0;
     }
 
-    private int runTurnEnds() {
+    private void runTurnEnds() {
         int count = turnEndCount;
+        if (count == 0) {
+            return;
+        }
         Runnable[] actions = turnEnds;
-        turnEnds = new Runnable[actions.length];
+        turnEnds = new Runnable[count];
         turnEndCount = 0;
         for (int i = 0; i < count; i++) {
             try {
@@ -213,7 +217,6 @@ public final class Loop {
                 thread.failed(e);
             }
         }
-        return 1;
     }
 
     private void deliver(Batch batch) {

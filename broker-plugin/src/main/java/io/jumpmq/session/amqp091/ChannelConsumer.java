@@ -166,9 +166,10 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         return exchangeBytes;
     }
 
-    /** Notes that a delivery went to the socket. */
-    void wrote(int bytes) {
+    /** Notes that a delivery went to the socket. Returns whether there is enough for {@link #returnWindow}. */
+    boolean wrote(int bytes) {
         writtenBytes += bytes;
+        return writtenBytes >= RETURN_AT_BYTES;
     }
 
     /** Tells the queue what went, if it is worth a word. */

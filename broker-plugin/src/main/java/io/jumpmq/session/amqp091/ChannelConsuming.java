@@ -53,6 +53,9 @@ final class ChannelConsuming {
     private int consumerPrefetch;
     private boolean windowsDue;
 
+    /** Whether a consumer has something to tell its queue: else none is asked, of however many. */
+    private boolean owesWindows;
+
     private record Waiting(ChannelConsumer consumer, Delivery delivery) {
         /** What it holds that its queue does not count any more. */
         int heldBytes() {
@@ -334,7 +337,7 @@ final class ChannelConsuming {
                 consumer.encoded(message.exchange()),
                 ours,
                 ContentWriter.propertiesOf(ours, delivery, queue));
-        consumer.wrote(message.footprint());
+        owesWindows |= consumer.wrote(message.footprint());
     }
 
     private void onReply(Message message) {
@@ -363,7 +366,8 @@ final class ChannelConsuming {
 
     /** Tells the queues what was written, unless the socket is full: then {@link ConnectionMachine#onWritable} does. */
     void returnWindows() {
-        if (connection.output().isWritable()) {
+        if (owesWindows && connection.output().isWritable()) {
+            owesWindows = false;
             consumers.values().forEach(ChannelConsumer::returnWindow);
         }
     }

@@ -26,6 +26,7 @@ import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.math.BigInteger;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -92,37 +93,25 @@ final class ChannelPublishing {
     /** The arguments of basic.publish; {@link #publish} follows when the content is there. */
     void onPublish(ByteBuf in) {
         connection.beginPublish();
-        ByteBuf arguments = in.slice();
+        int start = in.readerIndex();
         try {
             in.skipBytes(RESERVED_SHORT);
             exchangeName = takeShort(in, exchangeName);
             routingKey = takeShort(in, routingKey);
             flags = in.readUnsignedByte();
             if (in.isReadable()) {
-                throw Method.cannotDecode(arguments);
+                throw Method.cannotDecode(in.readerIndex(start));
             }
         } catch (IndexOutOfBoundsException e) {
-            throw Method.cannotDecode(arguments);
+            throw Method.cannotDecode(in.readerIndex(start));
         }
     }
 
     /** A short string; the array that was there last if it is the same again. */
     private static byte[] takeShort(ByteBuf in, byte[] last) {
-        int length = in.readUnsignedByte();
-        int start = in.readerIndex();
-        in.skipBytes(length);
-        if (length == last.length) {
-            int i = 0;
-            while (i < length && in.getByte(start + i) == last[i]) {
-                i++;
-            }
-            if (i == length) {
-                return last;
-            }
-        }
-        byte[] bytes = new byte[length];
-        in.getBytes(start, bytes);
-        return bytes;
+        byte[] bytes = new byte[in.readUnsignedByte()];
+        in.readBytes(bytes); // Cheaper than to compare it where it is, byte by byte.
+        return Arrays.equals(bytes, last) ? last : bytes;
     }
 
     /** A whole content has come. */
