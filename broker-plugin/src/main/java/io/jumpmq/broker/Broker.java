@@ -75,6 +75,7 @@ public final class Broker implements CatalogObserver {
     private final List<ChannelCounters> counters;
     private final List<SocketCounters> sockets;
     private final List<DeathCounters> deaths;
+    private final List<Throttle> throttles;
     private volatile @Nullable MessageFormat traceFormat;
 
     /** A broker without virtual hosts and users, all of whose queues run here. */
@@ -112,6 +113,7 @@ public final class Broker implements CatalogObserver {
                 this.loops.stream().map(loop -> ChannelCounters.ofLoop()).toList();
         this.sockets = this.loops.stream().map(loop -> SocketCounters.ofLoop()).toList();
         this.deaths = this.loops.stream().map(loop -> new DeathCounters()).toList();
+        this.throttles = this.loops.stream().map(loop -> new Throttle()).toList();
     }
 
     /** One that does nothing, and knows the users of this one: they may log in while it is stopped. Any thread. */
@@ -226,6 +228,11 @@ public final class Broker implements CatalogObserver {
     /** What became of messages that nobody acknowledged, in all queues of a loop. */
     public DeathCounters deaths(Loop loop) {
         return deaths.get(loop.index());
+    }
+
+    /** What the publishers of a loop share while their queues are throttled. */
+    public Throttle throttle(Loop loop) {
+        return throttles.get(loop.index());
     }
 
     /** What comes and goes. */

@@ -48,6 +48,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     /** A large message counts once more for each so many bytes. */
     private static final long LARGE_BYTES = 64 << 10;
 
+    /** So long they count as fast after that: it is when publishers crowd them out that they take nothing for a while. */
+    private static final long FAST_MILLIS = 500;
+
     private static final long SAMPLE_MILLIS = 10;
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -71,7 +74,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     private long sampledMillis;
     private long sampledDeliveries;
-    private boolean consumersAreFast;
+    private long fastUntilMillis;
 
     /** With so much ready it is throttled, in bytes of {@code Message.footprint()}. */
     private long throttleBytes;
@@ -499,12 +502,14 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         if (now - sampledMillis >= SAMPLE_MILLIS) {
             long deliveries = core.counters().delivered() + core.counters().deliveredNoAck();
             long weight = 1 + core.readyBytes() / Math.max(1, core.ready()) / LARGE_BYTES;
-            consumersAreFast = (deliveries - sampledDeliveries) * weight >= FAST_PER_MILLI * (now - sampledMillis);
+            if ((deliveries - sampledDeliveries) * weight >= FAST_PER_MILLI * (now - sampledMillis)) {
+                fastUntilMillis = now + FAST_MILLIS;
+            }
             sampledDeliveries = deliveries;
             sampledMillis = now;
             throttleBytes = broker.memory().throttleBytes();
         }
-        boolean nowThrottled = (consumersAreFast || departure != null)
+        boolean nowThrottled = (now < fastUntilMillis || departure != null)
                 && (long) core.ready() * Message.OVERHEAD_BYTES + core.readyBytes() > throttleBytes;
         if (nowThrottled != throttled) {
             throttled = nowThrottled;

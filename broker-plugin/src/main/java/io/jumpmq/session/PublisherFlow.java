@@ -1,5 +1,6 @@
 package io.jumpmq.session;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.Congestion;
 import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.QueuePort;
@@ -14,9 +15,6 @@ public final class PublisherFlow {
     /** How long a connection waits before it asks again whether the broker can take more. */
     public static final long CONGESTED_MILLIS = 20;
 
-    /** After a read of up to 128 kB: what limits a publisher to some 60 MB/s while it is throttled. */
-    private static final long THROTTLE_MILLIS = 2;
-
     /** For so long after it was throttled a connection's state is "flow". */
     private static final long FLOW_MILLIS = 1_000;
 
@@ -29,7 +27,10 @@ public final class PublisherFlow {
     private boolean waits;
 
     private boolean blocked;
-    private boolean throttled;
+    
+    /** Published to throttled queues since its last pause. */
+    private long throttledBytes;
+
     private long throttledMillis;
 
     /** The queue of another node that it published to last; one whose home can take no more is kept in mind until that can. */
@@ -65,7 +66,8 @@ public final class PublisherFlow {
     }
 
     /** It publishes to these queues: only who does is kept from it, and by nobody's congestion but that of their nodes. */
-    public void publishing(QueuePort[] queues) {
+    public void publishing(Message message, QueuePort[] queues) {
+        boolean throttled = false;
         publishes |= queues.length == 0;
         for (QueuePort queue : queues) {
             throttled |= queue.isThrottled();
@@ -75,6 +77,7 @@ public final class PublisherFlow {
                 elsewhere = queue;
             }
         }
+        throttledBytes += throttled ? message.footprint() : 0;
         waits |= publishes && congestion.isAlarm();
     }
 
@@ -87,10 +90,11 @@ public final class PublisherFlow {
             blocked = !blocked;
             alarms.accept(alarm);
         }
-        long throttleMillis = throttled ? THROTTLE_MILLIS : 0;
-        if (throttled) {
-            throttled = false;
+        long throttleMillis = 0;
+        if (throttledBytes > 0) {
             throttledMillis = context.loop().nowMillis();
+            throttleMillis = context.broker().throttle(context.loop()).pauseMillis(throttledBytes, throttledMillis);
+            throttledBytes = 0;
         }
         boolean isBusy = publishes && congestion == Congestion.BUSY;
         return waits || isBusy || there != null ? CONGESTED_MILLIS : throttleMillis;

@@ -128,7 +128,7 @@ final class ChannelPublishing {
         ChannelMode mode = channel.mode();
         counters.published(mode instanceof ConfirmMode, message.body().length);
         QueuePort[] queues = publisher.route(to.exchange, message);
-        connection.publishing(queues);
+        connection.publishing(message, queues);
         if (connection.vhost().isTraced()) {
             connection.firehose(channel.number()).published(message, Publisher.names(queues));
         }

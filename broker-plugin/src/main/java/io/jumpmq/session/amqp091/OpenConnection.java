@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp091;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Receiver;
@@ -213,8 +214,8 @@ final class OpenConnection extends Admitted implements ConnectionState {
         flow().beginPublish();
     }
 
-    void publishing(QueuePort[] queues) {
-        flow().publishing(queues);
+    void publishing(Message message, QueuePort[] queues) {
+        flow().publishing(message, queues);
     }
 
     // What the machine does for channels.

@@ -174,7 +174,7 @@ final class PublishingLink implements LinkMachine {
         boolean settled = delivery.remotelySettled();
         counters.published(!settled, message.body().length);
         QueuePort[] queues = publisher.route(where.exchange, message);
-        session.connection().flow().publishing(queues);
+        session.connection().flow().publishing(message, queues);
         if (vhost.isTraced()) {
             session.connection().firehose(session.number()).published(message, Publisher.names(queues));
         }

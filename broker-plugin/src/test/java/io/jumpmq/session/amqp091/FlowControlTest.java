@@ -85,6 +85,20 @@ class FlowControlTest {
         assertThat(publisher.pauseMillis()).isPositive();
     }
 
+    @Test
+    void consumersThatGetNoTurnForAMomentAreStillFast() {
+        publish(200);
+        consume();
+        broker.advance(10);
+        publish(2);
+        publisher.pauseMillis();
+        broker.advance(100);
+        publish(1);
+        publisher.pauseMillis();
+        publish(1);
+        assertThat(publisher.pauseMillis()).isPositive();
+    }
+
     private void publish(int count) {
         for (int i = 0; i < count; i++) {
             tell(publisher, out -> {
