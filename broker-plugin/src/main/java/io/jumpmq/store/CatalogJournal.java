@@ -126,6 +126,11 @@ final class CatalogJournal {
         return String.format("%016d%s", generation, JOURNAL);
     }
 
+    /** By how many bytes it grows. */
+    long step() {
+        return step;
+    }
+
     /** Notes whose it is from now on; before anything is recorded. */
     void belongTo(Incarnation incarnation) throws IOException {
         Identity.create(disk, incarnation);

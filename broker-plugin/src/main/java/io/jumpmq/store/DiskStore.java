@@ -57,7 +57,7 @@ public final class DiskStore implements MessageStore {
     /** How long reads may take that a stop finds under way. */
     private static final long READS_MILLIS = 500;
 
-    /** By how much the catalog's journal grows, unless segments are tiny. */
+    /** By how much the catalog's journal and the consensus log grow, unless segments are tiny. */
     private static final long JOURNAL_STEP = 1 << 20;
 
     private static final long SEGMENT_SHARE = 4;
@@ -329,7 +329,7 @@ public final class DiskStore implements MessageStore {
      */
     public DiskRaftStore.Opened openRaftStore(RaftStoreSerializer serializer) throws IOException {
         DiskRaftStore.Opened opened = DiskRaftStore.open(
-                consensusDisk, claim, failure, incarnation.node(), serializer, JOURNAL_STEP, consensus);
+                consensusDisk, claim, failure, incarnation.node(), serializer, journal.step(), consensus);
         raftStore = opened.store();
         return opened;
     }

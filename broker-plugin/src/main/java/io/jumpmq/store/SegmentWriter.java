@@ -21,7 +21,7 @@ final class SegmentWriter {
     private final Records records = new Records();
 
     private Segment active;
-    private ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER);
+    private ByteBuffer buffer;
 
     /** Where the record begins in the buffer that is being put together. */
     private int start;
@@ -35,6 +35,7 @@ final class SegmentWriter {
         this.segmentBytes = segmentBytes;
         this.reserved = (int) Math.min(MAX_RESERVE, segmentBytes / RESERVED_SHARE);
         this.segments = segments;
+        this.buffer = ByteBuffer.allocateDirect((int) Math.min(BUFFER, segmentBytes));
         Segment last = segments.newest();
         long number = last == null ? 1 : last.number + 1;
         this.active = new Segment(number, supply.take(number, segmentBytes));

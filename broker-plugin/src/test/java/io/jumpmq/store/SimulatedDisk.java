@@ -4,7 +4,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -56,13 +55,13 @@ final class SimulatedDisk implements Disk {
 
     /** What a file holds, and what of it would be there after a crash. */
     private static final class Content {
-        byte[] now;
-        byte[] durable;
+        final SparseBytes now;
+        final SparseBytes durable;
         final List<long[]> unflushed = new ArrayList<>();
 
-        Content(byte[] now) {
+        Content(SparseBytes now) {
             this.now = now;
-            this.durable = now.clone();
+            this.durable = now.copy();
         }
     }
 
@@ -111,15 +110,13 @@ final class SimulatedDisk implements Disk {
     synchronized SimulatedDisk crash(SplittableRandom random) {
         SimulatedDisk after = new SimulatedDisk();
         files.forEach((name, content) -> {
-            byte[] found = content.durable.clone();
-            if (found.length < content.now.length) {
-                found = Arrays.copyOf(found, content.now.length);
-            }
+            SparseBytes found = content.durable.copy();
+            found.resize(content.now.length());
             for (long[] write : content.unflushed) {
                 for (long at = write[0]; at < write[1]; at = (at / SECTOR + 1) * SECTOR) {
                     long end = Math.min(write[1], (at / SECTOR + 1) * SECTOR);
                     if (random.nextBoolean()) {
-                        System.arraycopy(content.now, (int) at, found, (int) at, (int) (end - at));
+                        found.copyFrom(content.now, (int) at, (int) end);
                     }
                 }
             }
@@ -131,12 +128,12 @@ final class SimulatedDisk implements Disk {
     /** The disk as a killed process leaves it: all that was written is there. */
     synchronized SimulatedDisk kill() {
         SimulatedDisk after = new SimulatedDisk();
-        files.forEach((name, content) -> after.files.put(name, new Content(content.now.clone())));
+        files.forEach((name, content) -> after.files.put(name, new Content(content.now.copy())));
         return after;
     }
 
     synchronized byte[] content(String name) {
-        return content(name, files.get(name)).now;
+        return content(name, files.get(name)).now.array();
     }
 
     private static Content content(String name, @Nullable Content content) {
@@ -199,8 +196,9 @@ final class SimulatedDisk implements Disk {
         change();
         boolean late = begin(Call.CREATE);
         take(size - length(name));
-        byte[] bytes = new byte[(int) size];
-        head.get(bytes, 0, head.remaining());
+        SparseBytes bytes = new SparseBytes();
+        bytes.write(head, 0);
+        bytes.resize((int) size);
         files.put(name, new Content(bytes));
         end(late, Call.CREATE);
         return open(name);
@@ -208,7 +206,7 @@ final class SimulatedDisk implements Disk {
 
     private long length(String name) {
         Content content = files.get(name);
-        return content == null ? 0 : content.now.length;
+        return content == null ? 0 : content.now.length();
     }
 
     @Override
@@ -235,8 +233,8 @@ final class SimulatedDisk implements Disk {
         change();
         boolean late = begin(Call.REPLACE);
         take(from.remaining() - length(name));
-        byte[] bytes = new byte[from.remaining()];
-        from.get(bytes);
+        SparseBytes bytes = new SparseBytes();
+        bytes.write(from, 0);
         files.put(name, new Content(bytes));
         end(late, Call.REPLACE);
     }
@@ -265,7 +263,7 @@ final class SimulatedDisk implements Disk {
         @Override
         public long size() {
             synchronized (SimulatedDisk.this) {
-                return content.now.length;
+                return content.now.length();
             }
         }
 
@@ -273,10 +271,10 @@ final class SimulatedDisk implements Disk {
         public void read(ByteBuffer into, long at) throws IOException {
             synchronized (SimulatedDisk.this) {
                 SimulatedDisk.end(begin(Call.READ), Call.READ);
-                if (at + into.remaining() > content.now.length) {
+                if (at + into.remaining() > content.now.length()) {
                     throw new EOFException(name);
                 }
-                into.put(content.now, (int) at, into.remaining());
+                content.now.read(into, (int) at);
             }
         }
 
@@ -286,11 +284,8 @@ final class SimulatedDisk implements Disk {
                 change();
                 boolean late = begin(Call.WRITE);
                 long end = at + from.remaining();
-                if (end > content.now.length) {
-                    take(end - content.now.length);
-                    content.now = Arrays.copyOf(content.now, (int) end);
-                }
-                from.get(content.now, (int) at, from.remaining());
+                take(Math.max(0, end - content.now.length()));
+                content.now.write(from, (int) at);
                 content.unflushed.add(new long[] {at, end});
                 SimulatedDisk.end(late, Call.WRITE);
             }
@@ -308,12 +303,9 @@ final class SimulatedDisk implements Disk {
                     throw new IOException("simulated failure to flush");
                 }
                 boolean late = begin(Call.FLUSH);
-                if (content.durable.length != content.now.length) {
-                    content.durable = Arrays.copyOf(content.durable, content.now.length);
-                }
+                content.durable.resize(content.now.length());
                 for (long[] write : content.unflushed) {
-                    System.arraycopy(
-                            content.now, (int) write[0], content.durable, (int) write[0], (int) (write[1] - write[0]));
+                    content.durable.copyFrom(content.now, (int) write[0], (int) write[1]);
                 }
                 content.unflushed.clear();
                 SimulatedDisk.end(late, Call.FLUSH);
@@ -325,9 +317,9 @@ final class SimulatedDisk implements Disk {
             synchronized (SimulatedDisk.this) {
                 change();
                 boolean late = begin(Call.TRUNCATE);
-                room += content.now.length - size;
-                content.now = Arrays.copyOf(content.now, (int) size);
-                content.durable = Arrays.copyOf(content.durable, (int) size);
+                room += content.now.length() - size;
+                content.now.resize((int) size);
+                content.durable.resize((int) size);
                 content.unflushed.removeIf(write -> write[1] > size);
                 SimulatedDisk.end(late, Call.TRUNCATE);
             }

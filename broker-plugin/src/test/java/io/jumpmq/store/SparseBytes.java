@@ -1,0 +1,79 @@
+package io.jumpmq.store;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/** The bytes of a simulated file. Zeros at its end take no memory: most of a preallocated file is never written. */
+final class SparseBytes {
+    private static final ByteBuffer ZEROS = ByteBuffer.allocate(256 << 10);
+
+    /** All behind these is zero. */
+    private byte[] head = {};
+
+    private int length;
+
+    int length() {
+        return length;
+    }
+
+    /** Cuts it, or adds zeros. */
+    void resize(int newLength) {
+        length = newLength;
+        if (head.length > length) {
+            head = Arrays.copyOf(head, length);
+        }
+    }
+
+    SparseBytes copy() {
+        SparseBytes copy = new SparseBytes();
+        copy.head = head.clone();
+        copy.length = length;
+        return copy;
+    }
+
+    /** All of it, to be changed in place. */
+    byte[] array() {
+        allocate(length);
+        return head;
+    }
+
+    void read(ByteBuffer into, int at) {
+        if (at < head.length) {
+            into.put(head, at, Math.min(into.remaining(), head.length - at));
+        }
+        while (into.hasRemaining()) {
+            into.put(zeros(into.remaining()));
+        }
+    }
+
+    void write(ByteBuffer from, int at) {
+        int count = from.remaining();
+        length = Math.max(length, at + count);
+        if (at >= head.length && from.equals(zeros(count))) {
+            from.position(from.limit());
+        } else {
+            allocate(at + count);
+            from.get(head, at, count);
+        }
+    }
+
+    /** Takes over a range of another one that is as long. */
+    void copyFrom(SparseBytes other, int from, int to) {
+        if (from < head.length) {
+            Arrays.fill(head, from, Math.min(to, head.length), (byte) 0);
+        }
+        if (from < other.head.length) {
+            write(ByteBuffer.wrap(other.head, from, Math.min(to, other.head.length) - from), from);
+        }
+    }
+
+    private void allocate(int end) {
+        if (end > head.length) {
+            head = Arrays.copyOf(head, Math.min(length, Math.max(end, 2 * head.length)));
+        }
+    }
+
+    private static ByteBuffer zeros(int max) {
+        return ZEROS.slice(0, Math.min(max, ZEROS.capacity()));
+    }
+}
