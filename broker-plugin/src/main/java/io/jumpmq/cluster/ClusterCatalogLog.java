@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
@@ -209,6 +210,9 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     /** Whether all is as it is wanted: clients declare what they use each time that they connect, and that takes no majority. */
     private boolean changesNothing(Batch batch) {
+        if (batch.commands().stream().anyMatch(ClusterCatalogLog::mayRemove)) {
+            return false;
+        }
         try {
             return Objects.requireNonNull(machine, "attached")
                     .decide(batch)
@@ -217,6 +221,19 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         } catch (RefusedCommandException e) {
             return false;
         }
+    }
+
+    /** That there is nothing to remove here says nothing: the others may have added it since. */
+    private static boolean mayRemove(Command command) {
+        return command instanceof Command.Unbind
+                || command instanceof Command.SetWeights
+                || command instanceof Command.DeleteExchange
+                || command instanceof Command.DeleteVhost
+                || command instanceof Command.DeleteUser
+                || command instanceof Command.DeletePolicy
+                || command instanceof Command.ClearPermission
+                || command instanceof Command.ClearTopicPermissions
+                || command instanceof Command.ClearGlobalParameter;
     }
 
     /** Nothing that adds is taken here, neither from clients nor from the log. */
