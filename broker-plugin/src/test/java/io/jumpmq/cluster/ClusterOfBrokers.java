@@ -24,6 +24,7 @@ final class ClusterOfBrokers {
     private final SimulatedNetwork network;
     private final SimulatedLinks links;
     private final RaftInvariants invariants = new RaftInvariants();
+    private final RingInvariants rings = new RingInvariants(invariants::violated);
     private final LogHistory history = new LogHistory();
 
     /** Few, so that whoever is away comes back by a snapshot. */
@@ -32,6 +33,7 @@ final class ClusterOfBrokers {
     private final Set<Flaw> flaws;
     private final List<ClusteredNode> nodes = new ArrayList<>();
     private int places;
+    private int failedWrites;
 
     ClusterOfBrokers(SplittableRandom random, Set<Flaw> flaws) {
         this.random = random;
@@ -55,6 +57,19 @@ final class ClusterOfBrokers {
         return links;
     }
 
+    RingInvariants rings() {
+        return rings;
+    }
+
+    RaftInvariants invariants() {
+        return invariants;
+    }
+
+    /** How many processes have ended within a write or a flush. */
+    int failedWrites() {
+        return failedWrites;
+    }
+
     LogHistory history() {
         return history;
     }
@@ -66,7 +81,7 @@ final class ClusterOfBrokers {
     /** One more machine: the first founds the cluster, the others join it. */
     ClusteredNode add() throws IOException {
         ClusteredNode node = new ClusteredNode(
-                ++places, simulation, links, invariants, history, commitsPerSnapshot, flaws, random.split());
+                ++places, simulation, links, invariants, rings, history, commitsPerSnapshot, flaws, random.split());
         nodes.add(node);
         start(node);
         return node;
@@ -121,6 +136,10 @@ final class ClusterOfBrokers {
                     throw new AssertionError(
                             node.name() + " has failed",
                             node.broker().failures().get(0));
+                }
+                if (node.isUp() && node.hasFailedToWrite()) {
+                    failedWrites++;
+                    node.crash();
                 }
             }
         }

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -187,6 +188,20 @@ class ClusterOfBrokersTest {
     }
 
     @Test
+    void fewNodesDoNotCallUndoneWhatTheyHaveNotHeardOf() {
+        cutOff(third);
+        cluster.run(8_000);
+        await(bind(first, "q1", 10));
+        Broker broker = third.broker().broker();
+        for (Command undo : List.of(
+                new Command.Unbind("/", "ring", DestinationKind.QUEUE, "q1", "10", FieldTable.EMPTY, broker.operator()),
+                new Command.SetWeights(
+                        "/", "ring", List.of(new Command.Weight(DestinationKind.QUEUE, "q1", 0)), OptionalLong.empty()))) {
+            assertThatThrownBy(() -> await(broker.administer(List.of(undo)))).hasMessageContaining("cannot reach a majority");
+        }
+    }
+
+    @Test
     void whoeverReachesAllButTheLeaderSaysSo() {
         cluster.run(1_000); // All know who has a vote.
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
@@ -227,6 +242,7 @@ class ClusterOfBrokersTest {
         await(bind(first, "q1", 10));
         cluster.run(2_000);
         RingState<RingMember> agreed = ring(third);
+        cluster.rings().exempt(third.name());
         Loop loop = third.broker().broker().catalogLoop();
         third.broker()
                 .execute(

@@ -36,14 +36,14 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One seed's story of a cluster of whole brokers: clients of all nodes declare, delete, bind, unbind and give weights while nodes join, are
- * killed and start again, lose power, leaders hand over, and the network is cut in one way or both. Then peace, in which all has to come
- * together:
+ * One seed's story of a cluster of whole brokers: clients of all nodes declare, delete, bind, unbind and give weights while nodes join and leave,
+ * are killed and start again, lose power within a write, disks fill up, clocks jump, leaders hand over, and the network is slow, or cut in one
+ * way or both. {@link RaftInvariants} and {@link RingInvariants} hold all the time. Then peace, in which all has to come together:
  *
  * <ul>
  *   <li>everybody is answered, and what was refused has not been done;
  *   <li>all nodes have decided the same in the same order, which fits the order in which clients asked and were answered;
- *   <li>all catalogs are equal, bindings are what rings say, and each key goes to the same queue everywhere.
+ *   <li>all catalogs are equal, and each key goes to the same queue everywhere.
  * </ul>
  */
 final class ClusterStory {
@@ -64,6 +64,9 @@ final class ClusterStory {
 
     /** One machine of a story may be lost for good. */
     private @Nullable NodeId lost;
+
+    /** Completed with a node that was asked to leave, when it has its answer; null: none is leaving. */
+    private @Nullable CompletableFuture<ClusteredNode> leaving;
 
     private int crashes;
     private int cuts;
@@ -91,11 +94,24 @@ final class ClusterStory {
         return cuts;
     }
 
+    int failedWrites() {
+        return cluster.failedWrites();
+    }
+
+    int elections() {
+        return cluster.invariants().elections();
+    }
+
+    long entries() {
+        return cluster.invariants().applied();
+    }
+
     void tell() throws IOException {
         cluster.add();
         cluster.run(1_500);
         ClusteredNode first = cluster.nodes().get(0);
         ask(first, declareRing(first));
+        cluster.await("there is a ring", 5_000, operations.get(0).answer::isDone);
         for (int i = random.nextInt(3); i > 0; i--) {
             cluster.add();
         }
@@ -104,6 +120,7 @@ final class ClusterStory {
         for (int i = 0; i < length; i++) {
             happen();
             cluster.run(random.nextInt(4) == 0 ? random.nextInt(1_500) : random.nextInt(60));
+            endWhoHasLeft();
         }
         makePeace();
         check();
@@ -118,14 +135,14 @@ final class ClusterStory {
     private void happen() throws IOException {
         ClusteredNode node = any();
         ClusteredNode other = any();
-        switch (random.nextInt(30)) {
+        switch (random.nextInt(42)) {
             case 0, 1 -> {
                 if (node.isUp()) {
                     crashes++;
                     node.crash();
                 }
             }
-            case 2, 3, 4 -> {
+            case 2, 3, 4, 13, 14 -> {
                 if (!node.isUp()) {
                     cluster.start(node);
                 }
@@ -145,11 +162,26 @@ final class ClusterStory {
             }
             case 11 -> transfer(node, other);
             case 12 -> lose(node);
+            case 15 -> cluster.network().faults(new SimulatedNetwork.Faults(1 << random.nextInt(10), 0, 0));
+            case 16 -> node.disks().heal();
+            case 17, 18, 19 -> {
+                if (node.isUp()) {
+                    disturb(node);
+                }
+            }
             default -> {
                 if (node.isUp()) {
                     operate(node);
                 }
             }
+        }
+    }
+
+    private void disturb(ClusteredNode node) {
+        switch (random.nextInt(3)) {
+            case 0 -> node.disks().failSoon(random);
+            case 1 -> node.room(0);
+            default -> node.broker().jumpClock(random.nextLong(-20_000, 20_000));
         }
     }
 
@@ -175,7 +207,25 @@ final class ClusterStory {
     private void lose(ClusteredNode node) {
         if (lost == null && node.hasBegun() && cluster.nodes().stream().allMatch(ClusterStory::seesThreeVotes)) {
             lost = node.cluster().self();
-            cluster.lose(node);
+            if (random.nextBoolean()) {
+                cluster.lose(node);
+            } else {
+                leave(node);
+            }
+        }
+    }
+
+    private void leave(ClusteredNode node) {
+        CompletableFuture<?> answer = node.cluster().forget(node.id());
+        node.owes(answer);
+        leaving = answer.handle((unused, failure) -> node);
+    }
+
+    /** Whatever it was answered: if it is still a member, it is a lost one. */
+    private void endWhoHasLeft() {
+        if (leaving != null && leaving.isDone()) {
+            cluster.lose(leaving.join());
+            leaving = null;
         }
     }
 
@@ -363,7 +413,10 @@ final class ClusterStory {
     private void makePeace() throws IOException {
         cluster.network().faults(new SimulatedNetwork.Faults(5, 0, 0));
         heal();
+        cluster.await("whoever leaves is answered", 60_000, () -> leaving == null || leaving.isDone());
+        endWhoHasLeft();
         for (ClusteredNode node : cluster.nodes()) {
+            node.disks().heal();
             if (!node.isUp()) {
                 cluster.start(node);
             }
@@ -376,11 +429,9 @@ final class ClusterStory {
     }
 
     private boolean haveConverged() {
-        List<String> first = ClusterOfBrokers.content(cluster.nodes().get(0));
-        return cluster.nodes().stream()
-                .allMatch(node -> node.hasBegun()
-                        && node.cluster().members().size() == cluster.nodes().size()
-                        && ClusterOfBrokers.content(node).equals(first));
+        List<ClusteredNode> nodes = cluster.nodes();
+        return nodes.stream().allMatch(node -> node.hasBegun() && node.cluster().members().size() == nodes.size())
+                && nodes.stream().map(ClusterOfBrokers::content).distinct().count() == 1;
     }
 
     private void check() {
@@ -390,7 +441,6 @@ final class ClusterStory {
                     .as("alarms")
                     .allMatch(member -> member.alarms().isEmpty());
             Catalog catalog = node.broker().broker().catalog();
-            checkRing(catalog);
             inSequence.forEach((queue, isDone) -> {
                 if (lost == null || !isDone) { // What was at home on a lost node is gone.
                     assertThat(queue(catalog, queue) != null).as(queue).isEqualTo(isDone);
@@ -407,20 +457,6 @@ final class ClusterStory {
         }
         checkPlacement();
         checkOrder();
-    }
-
-    private static void checkRing(Catalog catalog) {
-        Map<String, Integer> weights = new HashMap<>();
-        RingState<RingMember> ring = Rings.require(vhost(catalog), RING).state();
-        ring.weights()
-                .forEach((member, weight) -> weights.put(member.destination().name(), weight));
-        Map<String, Integer> bound = new HashMap<>();
-        catalog.bindings(vhost(catalog)).stream()
-                .filter(binding -> binding.source().equals(RING))
-                .forEach(binding -> bound.put(binding.destination(), Integer.valueOf(binding.key())));
-        assertThat(bound).as("bindings").isEqualTo(weights);
-        assertThat(ring.bucketCount())
-                .isEqualTo(weights.values().stream().mapToInt(Integer::intValue).sum());
     }
 
     private void checkPlacement() {

@@ -39,6 +39,7 @@ final class ClusteredNode {
     private final int place;
     private final Simulation simulation;
     private final SimulatedLinks links;
+    private final RingInvariants rings;
     private final LogHistory history;
     private final SplittableRandom random;
     private final int commitsPerSnapshot;
@@ -51,6 +52,7 @@ final class ClusteredNode {
             Simulation simulation,
             SimulatedLinks links,
             RaftInvariants invariants,
+            RingInvariants rings,
             LogHistory history,
             int commitsPerSnapshot,
             Set<Flaw> flaws,
@@ -61,6 +63,7 @@ final class ClusteredNode {
         this.place = place;
         this.simulation = simulation;
         this.links = links;
+        this.rings = rings;
         this.history = history;
         this.random = random;
         this.commitsPerSnapshot = commitsPerSnapshot;
@@ -119,6 +122,15 @@ final class ClusteredNode {
     /** How much more its disk takes. */
     void room(long bytes) {
         disks.room(bytes);
+    }
+
+    /** Whether its disk has failed, or had no room for a snapshot: that ends a process. */
+    boolean hasFailedToWrite() {
+        return disks.hasFailed() || (disks.isLimited() && broker().isBroken());
+    }
+
+    SimulatedDisks disks() {
+        return disks;
     }
 
     /** The process is killed, or the power goes. */
@@ -230,7 +242,10 @@ final class ClusteredNode {
                             new Random(random.nextLong())),
                     commitsPerSnapshot);
             cluster = made;
-            return made.log();
+            ClusterCatalogLog log = (ClusterCatalogLog) made.log();
+            raftStore.watch(log);
+            log.follow(index -> rings.applied(name(), index, log.catalog()));
+            return log;
         }
 
         @Override

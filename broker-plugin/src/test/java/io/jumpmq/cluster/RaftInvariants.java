@@ -104,7 +104,7 @@ final class RaftInvariants {
     /** State machine safety: no two nodes apply different operations at an index. The first that applies one has committed it. */
     void applied(NodeName node, long index, SimulatedRaftStore store, Object operation) {
         Applied first = applied.putIfAbsent(index, new Applied(store.termOf(index), store.term(), operation));
-        if (first != null && first.operation() != operation) {
+        if (first != null && !areSame(first.operation(), operation)) {
             violated(node + " applies " + operation + " at " + index + ", another node " + first.operation());
         }
     }

@@ -40,6 +40,7 @@ final class SimulatedRaftStore implements RaftStore {
     private long flushedIndex;
     private boolean isSnapshotWhole;
     private int term;
+    private int flushedTerm;
 
     /** One that the disk has not got yet, though it says so. */
     private @Nullable RaftTermPersistentState unflushedVote;
@@ -48,6 +49,7 @@ final class SimulatedRaftStore implements RaftStore {
     private @Nullable RaftEndpointPersistentState endpoint;
 
     private Runnable onFailure = () -> {};
+    private Runnable onAppend = () -> {};
 
     /** Calls that go well before one fails, of which the node takes no notice. */
     private int callsUntilFailure = Integer.MAX_VALUE;
@@ -106,6 +108,9 @@ final class SimulatedRaftStore implements RaftStore {
         if (flushedIndex < flushed && flaws.isEmpty()) {
             invariants.violated(node + " has " + flushedIndex + " of " + flushed + " flushed entries");
         }
+        if (term < flushedTerm && opened.restored().isPresent()) {
+            invariants.violated(node + " has lost its vote of term " + flushedTerm);
+        }
         return opened.restored().map(this::flawed);
     }
 
@@ -125,6 +130,22 @@ final class SimulatedRaftStore implements RaftStore {
         snapshotIndex = snapshot == null ? 0 : snapshot.getIndex();
         term = state.getTermPersistentState().getTerm();
         state.getLogEntries().forEach(entry -> entries.put(entry.getIndex(), entry));
+    }
+
+    /** Has the invariants hear whenever a broker is elected or applies an entry. A leader's first act is to append. */
+    void watch(ClusterCatalogLog log) {
+        onAppend = () -> {
+            Engine engine = log.engine();
+            if (engine != null && engine.isLeader()) {
+                invariants.elected(node, engine.term(), this);
+            }
+        };
+        log.follow(index -> {
+            LogEntry entry = entries.get(index);
+            if (entry != null && index > snapshotIndex) {
+                invariants.applied(node, index, this, entry.getOperation());
+            }
+        });
     }
 
     /** The term that the node is in. */
@@ -177,6 +198,7 @@ final class SimulatedRaftStore implements RaftStore {
             unflushedVote = vote;
         } else {
             store.persistAndFlushTerm(vote);
+            flushedTerm = term;
         }
     }
 
@@ -189,6 +211,7 @@ final class SimulatedRaftStore implements RaftStore {
             entries.put(entry.getIndex(), entry);
             invariants.appended(node, entry, previousTerm);
         }
+        onAppend.run();
     }
 
     @Override

@@ -28,6 +28,9 @@ import java.util.function.Function;
 public final class SimulatedNode {
     public static final String VHOST = "/";
 
+    private static final List<ServiceLoader.Provider<ExchangeType>> TYPES =
+            ServiceLoader.load(ExchangeType.class).stream().toList();
+
     /**
      * What a node is made of.
      *
@@ -66,7 +69,7 @@ public final class SimulatedNode {
                 storage.incarnation(),
                 loops,
                 catalogLoop,
-                ServiceLoader.load(ExchangeType.class),
+                TYPES.stream().map(ServiceLoader.Provider::get).toList(),
                 new MemoryBudget(shape.memoryBytes, shape.connectionBytes, this::pageOut),
                 storage.catalogLog(catalogLoop),
                 storage.messages(),
@@ -156,6 +159,11 @@ public final class SimulatedNode {
 
     public long nowMillis() {
         return simulation.nowMillis();
+    }
+
+    /** The machine's clock jumps. The steady one follows only forward, as when a machine wakes up. */
+    public void jumpClock(long millis) {
+        loopActors.forEach(actor -> actor.jumpClock(millis));
     }
 
     public boolean step() {

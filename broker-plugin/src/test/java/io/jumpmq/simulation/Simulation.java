@@ -62,6 +62,8 @@ public final class Simulation {
         private final ArrayDeque<Task> tasks = new ArrayDeque<>();
         private final @Nullable Work work;
         private boolean gone;
+        private long steadyOffsetMillis;
+        private long wallOffsetMillis;
 
         private Actor(@Nullable Work work) {
             this.work = work;
@@ -115,6 +117,11 @@ public final class Simulation {
             actors.remove(this);
         }
 
+        void jumpClock(long millis) {
+            steadyOffsetMillis += Math.max(0, millis);
+            wallOffsetMillis += millis;
+        }
+
         /** The thread of a loop. */
         LoopThread asLoopThread(List<Throwable> failures) {
             return new LoopThread() {
@@ -130,7 +137,12 @@ public final class Simulation {
 
                 @Override
                 public long nowMillis() {
-                    return nowMillis;
+                    return nowMillis + steadyOffsetMillis;
+                }
+
+                @Override
+                public long wallMillis() {
+                    return nowMillis + wallOffsetMillis;
                 }
 
                 @Override

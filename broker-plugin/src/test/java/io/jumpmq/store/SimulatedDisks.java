@@ -14,9 +14,12 @@ import java.util.SplittableRandom;
 
 /** What one node has its data directory on. */
 public final class SimulatedDisks {
+    private static final long UNLIMITED = Long.MAX_VALUE / 2;
+
     private final SimulatedDisk catalog;
     private final SimulatedDisk messages;
     private final SimulatedDisk consensus;
+    private boolean limited;
 
     private SimulatedDisks(SimulatedDisk catalog, SimulatedDisk messages, SimulatedDisk consensus) {
         this.catalog = catalog;
@@ -53,9 +56,32 @@ public final class SimulatedDisks {
         return ((SimulatedStore) opened).openRaftStore(serializer);
     }
 
-    /** From now on, the catalog can grow by so much, beyond what it has taken already. */
+    /** From now on, catalog and consensus log can each grow by so much, beyond what they have taken already. */
     public void room(long bytes) {
         catalog.room(bytes);
+        consensus.room(bytes);
+        limited = bytes < UNLIMITED;
+    }
+
+    public boolean isLimited() {
+        return limited;
+    }
+
+    /** One of the next writes or flushes of the catalog or the consensus log fails, and all after it. */
+    public void failSoon(SplittableRandom random) {
+        (random.nextInt(3) == 0 ? catalog : consensus).failAfter(random.nextInt(12));
+    }
+
+    /** Whether it has come to that. */
+    public boolean hasFailed() {
+        return catalog.isFailing() || consensus.isFailing();
+    }
+
+    /** There is room, and what was to fail does not. */
+    public void heal() {
+        room(UNLIMITED);
+        catalog.failAfter(Integer.MAX_VALUE);
+        consensus.failAfter(Integer.MAX_VALUE);
     }
 
     /** What is there after the process was killed, or the power went. */
