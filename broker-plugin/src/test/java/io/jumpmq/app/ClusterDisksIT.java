@@ -9,6 +9,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.store.StoreInspection;
+import io.jumpmq.store.TornTail;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
@@ -58,7 +59,7 @@ class ClusterDisksIT {
         return names;
     }
 
-    /** Queues that somebody was told of, while all three are killed in the middle of it. */
+    /** Queues that somebody was told of, while all three are killed in the middle of it, one of them within a write. */
     @Test
     void whatWasAnsweredIsThereAfterAllWereKilledAtOnce() throws Exception {
         Set<String> answered = new ConcurrentSkipListSet<>();
@@ -80,6 +81,7 @@ class ClusterDisksIT {
             for (Thread client : clients) {
                 client.join();
             }
+            TornTail.addToConsensusLog(nodes.get(round % nodes.size()).directory());
             for (NodeProcess node : nodes) {
                 node.start();
             }

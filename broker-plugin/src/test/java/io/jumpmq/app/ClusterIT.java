@@ -3,21 +3,27 @@ package io.jumpmq.app;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -26,9 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three processes on this machine: whoever is asked, killed, stopped and started again, all nodes send each key to the same queue. */
 class ClusterIT {
     private static final int KEYS = 100_000;
-
-    /** So many of them as messages, through each node. */
-    private static final int SENT = 5_000;
 
     private static final int QUEUES = 12;
     private static final String RING = "rings/%2F/orders";
@@ -39,10 +42,15 @@ class ClusterIT {
     /** Each test finds all three at work, and leaves them so. */
     private static final List<NodeProcess> NODES = new ArrayList<>();
 
+    private static final Map<String, NodeProcess> HOMES = new HashMap<>();
+
     private static int bound;
 
+    @TempDir
+    private static Path folder = Path.of("");
+
     @BeforeAll
-    static void startThree(@TempDir Path folder) throws Exception {
+    static void startThree() throws Exception {
         NodeProcess.startThree(folder, NODES);
     }
 
@@ -82,6 +90,7 @@ class ClusterIT {
         try (Connection connection = binding.connect()) {
             connection.createChannel().queueBind(queue, "orders", Integer.toString(1 + bound % 3));
         }
+        HOMES.put(queue, declaring);
         bound++;
     }
 
@@ -102,7 +111,7 @@ class ClusterIT {
         HashAlgorithm algorithm = HashAlgorithm.JUMP;
         String[] placement = new String[KEYS];
         for (int i = 0; i < KEYS; i++) {
-            long hash = algorithm.hash(("order-" + i).getBytes(UTF_8));
+            long hash = algorithm.hash(RoutedKeys.key(i).getBytes(UTF_8));
             placement[i] = buckets.get(algorithm.bucket(hash, buckets.size()));
         }
         return placement;
@@ -128,42 +137,28 @@ class ClusterIT {
         return first;
     }
 
-    /** Publishes the same keys through each node, and finds each of them where the ring says, as often as there are nodes. */
-    private static void assertMessagesLand(String[] placement) throws Exception {
-        Map<String, List<String>> queuesByKey = new ConcurrentHashMap<>();
-        CountDownLatch landed = new CountDownLatch(SENT * NODES.size());
-        try (Connection consuming = NODES.get(0).connect()) {
-            Channel consumer = consuming.createChannel();
-            for (int i = 0; i < bound; i++) {
-                String queue = "q" + i;
-                consumer.basicConsume(
-                        queue,
-                        true,
-                        (tag, message) -> {
-                            queuesByKey
-                                    .computeIfAbsent(
-                                            message.getEnvelope().getRoutingKey(), key -> new CopyOnWriteArrayList<>())
-                                    .add(queue);
-                            landed.countDown();
-                        },
-                        tag -> {});
-            }
-            for (NodeProcess node : NODES) {
-                try (Connection publishing = node.connect()) {
-                    Channel channel = publishing.createChannel();
-                    channel.confirmSelect();
-                    for (int i = 0; i < SENT; i++) {
-                        channel.basicPublish("orders", "order-" + i, null, new byte[0]);
-                    }
-                    channel.waitForConfirmsOrDie(TimeUnit.SECONDS.toMillis(60));
-                }
-            }
-            assertThat(landed.await(60, TimeUnit.SECONDS)).as("all have landed").isTrue();
+    private static List<NodeProcess> others(NodeProcess one) {
+        return NODES.stream().filter(node -> node != one).toList();
+    }
+
+    private static void assertLand(RoutedKeys keys) throws Exception {
+        for (NodeProcess node : NODES) {
+            keys.assertLand(node, Set.of());
         }
-        for (int i = 0; i < SENT; i++) {
-            assertThat(queuesByKey.get("order-" + i))
-                    .as("order-" + i)
-                    .isEqualTo(Collections.nCopies(NODES.size(), placement[i]));
+    }
+
+    /** Sends the keys through all other nodes while something happens to one. */
+    private static void assertLandDuring(RoutedKeys keys, NodeProcess affected, Callable<?> event) throws Exception {
+        Set<String> down = new HashSet<>(HOMES.keySet());
+        down.removeIf(queue -> HOMES.get(queue) != affected);
+        FutureTask<?> happening = new FutureTask<>(event);
+        new Thread(happening).start();
+        try {
+            for (NodeProcess node : others(affected)) {
+                keys.assertLand(node, down);
+            }
+        } finally {
+            happening.get();
         }
     }
 
@@ -173,12 +168,58 @@ class ClusterIT {
             bind(NODES.get(i % 3), NODES.get((i + 1) % 3));
         }
         String[] before = agreed(NODES);
-        assertMessagesLand(before);
+        try (CatalogHistory history = new CatalogHistory(NODES)) {
+            String[] after = killLeaderAndBind(new RoutedKeys("orders", before));
+            assertThat(after).as("one more queue has some of the keys").isNotEqualTo(before);
+            RoutedKeys keys = new RoutedKeys("orders", after);
+            assertLand(keys);
+            joinAndLeave(keys);
+            for (NodeProcess node : NODES) {
+                assertLandDuring(keys, node, () -> {
+                    node.stop();
+                    return node.start().awaitReady();
+                });
+            }
+            assertThat(agreed(NODES)).as("after a rolling restart").isEqualTo(after);
+            assertLand(keys);
+            history.check();
+        }
+    }
 
+    private static void awaitMembers(int count) {
+        NodeProcess.await(count + " are members", () -> NODES.get(0).get("cluster").path("nodes").size() == count);
+    }
+
+    private static void joinAndLeave(RoutedKeys keys) throws Exception {
+        NodeProcess fourth = new NodeProcess("n4", folder);
+        NODES.add(fourth);
+        try {
+            fourth.join(NODES.get(0));
+            awaitMembers(4);
+            assertLandDuring(keys, fourth, fourth::awaitReady);
+            assertLand(keys);
+            assertLandDuring(keys, fourth, () -> {
+                assertThat(fourth.status("DELETE", "cluster/nodes/n4", null)).isBetween(200, 204);
+                awaitMembers(3);
+                return fourth;
+            });
+        } finally {
+            fourth.kill();
+            NODES.remove(fourth);
+        }
+        assertLand(keys);
+    }
+
+    /** Where keys go after that, when the old leader is back. */
+    private static String[] killLeaderAndBind(RoutedKeys keys) throws Exception {
+        assertLand(keys);
         NodeProcess killed = leader();
-        killed.kill();
-        List<NodeProcess> others = NODES.stream().filter(node -> node != killed).toList();
+        List<NodeProcess> others = others(killed);
         long since = System.nanoTime();
+        assertLandDuring(keys, killed, () -> {
+            killed.kill();
+            return killed;
+        });
         NodeProcess.await("a bind without the old leader", () -> {
             try {
                 bind(others.get(0), others.get(1));
@@ -188,19 +229,49 @@ class ClusterIT {
             }
         });
         System.out.printf(
-                "Leader killed; next successful bind after %d ms%n",
+                "Leader killed; all keys routed and next successful bind after %d ms%n",
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since));
         String[] without = agreed(others);
-        assertThat(without).as("one more queue has some of the keys").isNotEqualTo(before);
-
         killed.start().awaitReady();
         assertThat(agreed(NODES)).as("back").isEqualTo(without);
+        return without;
+    }
 
-        for (NodeProcess node : NODES) {
-            node.stop();
-            node.start().awaitReady();
+    @Test
+    void aLeaderWhoseFlushFailsEndsAndComesBack() throws Exception {
+        bind(NODES.get(0), NODES.get(1));
+        NodeProcess failing = leader();
+        Process tracer = failFlushes(failing);
+        try {
+            AtomicInteger changes = new AtomicInteger();
+            NodeProcess.await("it ends", () -> {
+                failing.status("PUT", "global-parameters/p", "{\"value\":" + changes.incrementAndGet() + "}");
+                return !tracer.isAlive();
+            });
+        } finally {
+            tracer.destroy();
         }
-        assertThat(agreed(NODES)).as("after a rolling restart").isEqualTo(without);
+        assumeTrue(tracer.exitValue() == 0, "strace may attach to a process");
+        assertThat(failing.awaitEnd()).as(failing.log()).isNotZero();
+        assertThat(failing.log()).containsPattern("consensus/.*flushed");
+        failing.start().awaitReady();
+        NodeProcess.await("it takes part", () -> failing.get("cluster").path("quorum").asBoolean());
+        bind(failing, failing);
+        agreed(NODES);
+    }
+
+    /** Has the system answer each flush of a node's consensus log with an error, until the node has ended. */
+    private static Process failFlushes(NodeProcess node) throws IOException {
+        List<String> command = new ArrayList<>(
+                List.of("strace", "-f", "-p", node.pid(), "-e", "trace=fdatasync", "-e", "inject=fdatasync:error=EIO"));
+        try (Stream<Path> files = Files.list(node.directory().resolve("consensus"))) {
+            files.forEach(file -> command.addAll(List.of("-P", file.toString())));
+        }
+        try {
+            return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+        } catch (IOException e) {
+            return abort("strace is not installed");
+        }
     }
 
     @Test

@@ -208,10 +208,13 @@ final class NodeProcess {
         return folder.resolve(name);
     }
 
+    String pid() {
+        return Long.toString(Objects.requireNonNull(process).pid());
+    }
+
     /** Has the process stand still, or go on: STOP, CONT. */
     void signal(String signal) throws Exception {
-        String pid = Long.toString(Objects.requireNonNull(process).pid());
-        assertThat(new ProcessBuilder("kill", "-" + signal, pid).start().waitFor())
+        assertThat(new ProcessBuilder("kill", "-" + signal, pid()).start().waitFor())
                 .isZero();
     }
 
@@ -239,7 +242,8 @@ final class NodeProcess {
         return "http://" + host + ":" + httpPort;
     }
 
-    private @Nullable HttpResponse<String> ask(String method, String path, @Nullable String body) {
+    /** Null: there was no answer. */
+    @Nullable HttpResponse<String> ask(String method, String path, @Nullable String body) {
         HttpRequest request = HttpRequest.newBuilder(URI.create(uri() + "/api/" + path))
                 .timeout(Duration.ofSeconds(20))
                 .header("Authorization", "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8)))

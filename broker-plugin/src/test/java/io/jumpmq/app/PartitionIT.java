@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.jumpmq.cluster.link.FaultProxy.Direction;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -18,9 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three processes with faults between them, or that stand still. */
+/** Three processes with faults between them, or that stand still; all the while, clients make a {@link CatalogHistory}. */
 class PartitionIT {
     private static final int PARTITION_SECONDS = 30;
+    private static final String SPARE_BINDINGS = "bindings/%2F/e/orders/q/spare";
 
     /** A request that waits for an answer from afar takes longer. */
     private static final long AT_ONCE_MILLIS = 2_000;
@@ -32,6 +35,7 @@ class PartitionIT {
     private Path folder = Path.of("");
 
     private ThreeNodes nodes;
+    private CatalogHistory history;
     private int queues;
 
     @BeforeEach
@@ -40,11 +44,13 @@ class PartitionIT {
         try (Connection connection = nodes.all().get(0).connect()) {
             connection.createChannel().exchangeDeclare("orders", "x-consistent-hash", true);
         }
+        history = new CatalogHistory(nodes.all());
     }
 
     @AfterEach
     void end() throws Exception {
         nodes.end();
+        history.close();
     }
 
     /** On the connections that one has opened to the other, nothing arrives any more. */
@@ -79,11 +85,16 @@ class PartitionIT {
         }
     }
 
-    /** Has a change refused: after so many milliseconds. */
+    /** Has a declare and a bind refused: after so many milliseconds. */
     private static long refuse(NodeProcess node) {
         long since = System.nanoTime();
         assertThat(node.status("PUT", "queues/%2F/refused", "{}")).isEqualTo(503);
+        assertThat(node.status("POST", SPARE_BINDINGS, "{\"routing_key\":\"7\"}")).isEqualTo(503);
         return millisSince(since);
+    }
+
+    private static int declare(NodeProcess node, String queue) {
+        return node.status("PUT", "queues/%2F/" + queue, "{\"durable\":true}");
     }
 
     private static long millisSince(long nanos) {
@@ -120,6 +131,7 @@ class PartitionIT {
     }
 
     private void check(List<Ledger> ledgers) throws Exception {
+        history.check();
         for (Ledger ledger : ledgers) {
             ledger.stop();
         }
@@ -133,6 +145,7 @@ class PartitionIT {
     void bothSidesOfAPartitionAgreeSoonAfterItAndHaveLostNothing() throws Exception {
         List<Ledger> ledgers = publish();
         NodeProcess alone = leader();
+        assertThat(declare(alone, "spare")).isEqualTo(201);
         List<NodeProcess> others = nodes.others(alone);
         for (NodeProcess other : others) {
             cut(alone, other);
@@ -156,6 +169,10 @@ class PartitionIT {
         expectAgreement(System.nanoTime());
         bind(alone);
         expectAgreement(System.nanoTime());
+        for (NodeProcess node : nodes.all()) {
+            assertThat(node.get(SPARE_BINDINGS).toString()).isEqualTo("[]");
+            assertThat(node.status("GET", "queues/%2F/refused", null)).isEqualTo(404);
+        }
         check(ledgers);
     }
 
@@ -175,25 +192,53 @@ class PartitionIT {
     }
 
     @Test
-    void whoeverStandsStillCatchesUp() throws Exception {
+    void whoeverHearsNothingOrStandsStillCatchesUp() throws Exception {
+        declareAtDeafLeader();
         for (NodeProcess still : List.of(leader(), nodes.others(leader()).get(0))) {
             bind(still);
             still.signal("STOP");
             NodeProcess other = nodes.others(still).get(0);
             long since = System.nanoTime();
-            NodeProcess.await("a bind without it", () -> {
-                try {
-                    bind(other);
-                    return true;
-                } catch (Exception e) {
-                    return false;
-                }
-            });
+            awaitBind(other);
             System.out.printf("%s stands still; next bind after %,d ms%n", still.name, millisSince(since));
             TimeUnit.SECONDS.sleep(8);
             bind(other);
             still.signal("CONT");
             expectAgreement(System.nanoTime());
         }
+        history.check();
+    }
+
+    /**
+     * Its connections are half open: its entry reaches the others, and their answers do not reach it. So it hands the declare to its
+     * successor, who has it already, and the client asks once more, too.
+     */
+    private void declareAtDeafLeader() {
+        NodeProcess deaf = leader();
+        for (NodeProcess other : nodes.others(deaf)) {
+            nodes.proxy(deaf).cut(other.name, Direction.TO_NODE);
+            nodes.proxy(other).cut(deaf.name, Direction.FROM_NODE);
+        }
+        CompletableFuture<Integer> answer = CompletableFuture.supplyAsync(() -> declare(deaf, "retried"));
+        NodeProcess other = nodes.others(deaf).get(0);
+        awaitBind(other);
+        nodes.all().forEach(node -> nodes.proxy(node).mend());
+        expectAgreement(System.nanoTime());
+        int first = answer.join();
+        awaitBind(deaf);
+        String answers = first + ", " + declare(deaf, "retried");
+        System.out.println("A declare across a change of leaders, and again: " + answers);
+        assertThat(answers).as("it is created once").isIn("201, 204", "503, 201", "504, 201", "504, 204");
+    }
+
+    private void awaitBind(NodeProcess node) {
+        NodeProcess.await("a bind at " + node.name, () -> {
+            try {
+                bind(node);
+                return true;
+            } catch (Exception e) {
+                return false;
+            }
+        });
     }
 }

@@ -1,11 +1,15 @@
 package io.jumpmq.app;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -59,6 +63,19 @@ class StrangeNodesIT {
         NodeProcess stranger = node("n2", elsewhere).join(first);
         expectOnce("different cluster secrets", first, stranger);
         assertThat(first.get("cluster").path("nodes")).hasSize(1);
+    }
+
+    /** No release speaks an older version of the link protocol, so the test says what one would say first. */
+    @Test
+    void anOlderVersion() throws Exception {
+        String reason = "speaks versions 0 to 0 of the link protocol";
+        try (Socket older = new Socket(InetAddress.getLoopbackAddress(), first.clusterPort)) {
+            older.setSoTimeout(60_000);
+            // Length, OPENING, magic, oldest and newest version, MEMBERS, loop, no TLS.
+            older.getOutputStream().write(HexFormat.of().parseHex("0000000b 00 4a4d504c 00 00 01 0000 00".replace(" ", "")));
+            assertThat(older.getInputStream().readAllBytes()).asString(UTF_8).contains(reason, "upgrade the older node");
+        }
+        NodeProcess.await("the log says why", () -> first.log().contains(reason));
     }
 
     /** It has lost its disk, was started as the first of a cluster, and is now where the others look for the one that it was. */

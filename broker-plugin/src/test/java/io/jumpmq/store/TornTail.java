@@ -1,0 +1,28 @@
+package io.jumpmq.store;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+
+/** What a power loss within a write leaves in real files. */
+public final class TornTail {
+    private TornTail() {}
+
+    /** Puts the first half of an entry behind the last record of a data directory's consensus log. */
+    public static void addToConsensusLog(Path directory) throws IOException {
+        Disk disk = new FileDisk(directory.resolve(StoreDisks.CONSENSUS));
+        long number = Manifest.read(disk).last();
+        try (Disk.File file = disk.open(Segment.name(number))) {
+            SegmentScan scan = new SegmentScan(file, number, Segment.HEAD_BYTES, file.size());
+            while (scan.next()) {
+                // Up to its end.
+            }
+            byte[] payload = new byte[1_024];
+            Arrays.fill(payload, Records.ENTRY);
+            ByteBuffer record = ByteBuffer.allocate(Records.padded(Records.ENVELOPE + payload.length));
+            new Records().seal(record.position(Records.ENVELOPE).put(payload), 0, number, scan.offset());
+            file.write(record.flip().limit(payload.length / 2), scan.offset());
+        }
+    }
+}
