@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogObserver;
@@ -532,6 +533,16 @@ public final class Broker implements CatalogObserver {
         Command said =
                 new Command.StepMove(queue.vhost(), queue.name(), queue.site().id(), step, incarnation);
         submit(from, said, "", true, answer);
+    }
+
+    /** Whether queues may run on other nodes. */
+    public boolean isClustered() {
+        return placement != QueuePlacement.HERE;
+    }
+
+    /** How it stands with what is published here to queues of another node. Any thread. */
+    public LinkFigures link(NodeId home) {
+        return placement.link(home);
     }
 
     QueuePlacement placement() {

@@ -1,5 +1,7 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.queue.Publication;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -18,6 +20,9 @@ import java.util.WeakHashMap;
 /**
  * Dead letters on their way from one queue to others. Each queue answers for itself, so that a dead letter that has to be
  * sent again goes to those alone that do not have it yet. On the loop of the queue in which the messages died.
+ *
+ * <p>Those on their way to another node count as this one's memory, so that a slow link stops what feeds them: publishers, and loading.
+ * They do not wait for credit: two nodes with alarms would wait for each other for ever.
  */
 final class DeadLetterDeliveries {
     /** Told what became of a dead letter. */
@@ -27,6 +32,7 @@ final class DeadLetterDeliveries {
     }
 
     private final Catalog catalog;
+    private final MemoryBudget memory;
     private final QueueRecord source;
     private final Loop home;
     private final Sender sender;
@@ -34,8 +40,9 @@ final class DeadLetterDeliveries {
     /** Who has taken a dead letter that others have refused. Weak: its queue may be purged meanwhile. */
     private final Map<QueueEntry, Set<QueuePort>> taken = new WeakHashMap<>();
 
-    DeadLetterDeliveries(Catalog catalog, QueueRecord source, Loop home, Sender sender) {
+    DeadLetterDeliveries(Catalog catalog, MemoryBudget memory, QueueRecord source, Loop home, Sender sender) {
         this.catalog = catalog;
+        this.memory = memory;
         this.source = source;
         this.home = home;
         this.sender = sender;
@@ -60,7 +67,7 @@ final class DeadLetterDeliveries {
         }
         int[] open = {missing.length};
         for (QueuePort target : missing) {
-            publisher.send(letter.message(), new QueuePort[] {target}, 0, (settled, outcome) -> {
+            sendTo(target, letter.message(), (settled, outcome) -> {
                 if (outcome == PublishOutcome.ACCEPTED) {
                     takers.add(target);
                 }
@@ -69,6 +76,20 @@ final class DeadLetterDeliveries {
                 }
             });
         }
+    }
+
+    private void sendTo(QueuePort target, Message message, Publication.Settlement settlement) {
+        target.publish(home, new Publication(message, 0, 1, home, target.isHere() ? settlement : hold(message, settlement)));
+    }
+
+    /** Counts a message until it is settled: twice, for its link has an encoded copy. */
+    private Publication.Settlement hold(Message message, Publication.Settlement settlement) {
+        long bytes = 2L * message.footprint();
+        memory.add(bytes);
+        return (publication, outcome) -> {
+            memory.add(-bytes);
+            settlement.settled(publication, outcome);
+        };
     }
 
     /** A dead letter is safe, or given up. */

@@ -59,7 +59,7 @@ public final class OperatorChannel {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         onHome(done, () -> {
             boolean routed = publish(publisher(vhost), vhost, exchange, message, user, (settled, outcome) -> {
-                if (outcome == PublishOutcome.UNREACHABLE) {
+                if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
                     done.completeExceptionally(new QueueUnreachableException("a queue behind " + exchange));
                 } else {
                     done.complete(true);

@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.loop.Loop;
@@ -26,6 +27,11 @@ public interface QueuePlacement {
     /** The nodes from which queues that run here are reached now. Any thread. */
     default Set<NodeId> visitors() {
         return Set.of();
+    }
+
+    /** How it stands with what is published here to queues of another node. Any thread. */
+    default LinkFigures link(NodeId home) {
+        return LinkFigures.NONE;
     }
 
     /** Brings a direct reply, for which there is no queue, to the node where somebody waits for it, if that can be reached. On {@code from}. */

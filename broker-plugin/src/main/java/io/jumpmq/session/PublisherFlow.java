@@ -1,6 +1,9 @@
 package io.jumpmq.session;
 
 import io.jumpmq.broker.message.Message;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import io.jumpmq.broker.Congestion;
 import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.QueuePort;
@@ -20,7 +23,9 @@ public final class PublisherFlow {
 
     private final ConnectionContext context;
     private final Consumer<String> alarms;
-    private boolean publishes;
+    /** It publishes to this node. In a cluster that is forgotten after each read, unless the node is busy: the next may go elsewhere. */
+    private boolean publishesHere;
+
     private Congestion congestion = Congestion.NONE;
 
     /** It has published, or begun to, during an alarm that goes on. */
@@ -33,8 +38,8 @@ public final class PublisherFlow {
 
     private long throttledMillis;
 
-    /** The queue of another node that it published to last; one whose home can take no more is kept in mind until that can. */
-    private @Nullable QueuePort elsewhere;
+    /** Queues of other nodes that it published to while their homes were congested, until that is over. */
+    private final Set<QueuePort> congested = new LinkedHashSet<>();
 
     /**
      * Of a connection that has not published yet.
@@ -46,9 +51,9 @@ public final class PublisherFlow {
         this.alarms = alarms;
     }
 
-    /** It begins to publish: most likely to this node, if it has done so before. */
+    /** It begins to publish. In a cluster only the whole message tells which nodes it goes to. */
     public void beginPublish() {
-        waits |= publishes && congestion.isAlarm();
+        waits |= publishesHere && congestion.isAlarm() && !context.broker().isClustered();
     }
 
     /** Whether nothing more that it sends is looked at: it has published, or begun to, during an alarm. */
@@ -68,23 +73,24 @@ public final class PublisherFlow {
     /** It publishes to these queues: only who does is kept from it, and by nobody's congestion but that of their nodes. */
     public void publishing(Message message, QueuePort[] queues) {
         boolean throttled = false;
-        publishes |= queues.length == 0;
+        boolean isHere = queues.length == 0;
         for (QueuePort queue : queues) {
             throttled |= queue.isThrottled();
             if (queue.isHere()) {
-                publishes = true;
-            } else if (elsewhere == null || !elsewhere.isThrottled()) {
-                elsewhere = queue;
+                isHere = true;
+            } else if (queue.congestion() != null) {
+                congested.add(queue);
             }
         }
         throttledBytes += throttled ? message.footprint() : 0;
-        waits |= publishes && congestion.isAlarm();
+        publishesHere |= isHere;
+        waits |= isHere && congestion.isAlarm();
     }
 
     /** How long it must not be read now, in milliseconds; its client is told when an alarm begins and ends. */
     public long pauseMillis() {
         look();
-        HomeCongestion there = elsewhere == null ? null : elsewhere.congestion();
+        HomeCongestion there = congested.isEmpty() ? null : worstElsewhere();
         String alarm = waits ? congestion.reason() : there == null ? "" : there.alarm();
         if (alarm.isEmpty() == blocked) {
             blocked = !blocked;
@@ -96,8 +102,25 @@ public final class PublisherFlow {
             throttleMillis = context.broker().throttle(context.loop()).pauseMillis(throttledBytes, throttledMillis);
             throttledBytes = 0;
         }
-        boolean isBusy = publishes && congestion == Congestion.BUSY;
+        boolean isBusy = publishesHere && congestion == Congestion.BUSY;
+        if (context.broker().isClustered()) {
+            publishesHere = isBusy;
+        }
         return waits || isBusy || there != null ? CONGESTED_MILLIS : throttleMillis;
+    }
+
+    /** Why it has to wait for other nodes, an alarm first; null: no longer. */
+    private @Nullable HomeCongestion worstElsewhere() {
+        HomeCongestion worst = null;
+        for (Iterator<QueuePort> queues = congested.iterator(); queues.hasNext(); ) {
+            HomeCongestion there = queues.next().congestion();
+            if (there == null) {
+                queues.remove();
+            } else if (worst == null || worst.alarm().isEmpty()) {
+                worst = there;
+            }
+        }
+        return worst;
     }
 
     /** For operators. */

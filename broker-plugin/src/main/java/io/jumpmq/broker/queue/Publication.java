@@ -20,6 +20,7 @@ public final class Publication implements Sized {
     private static final Receiver<Publication> REFUSED = publication -> publication.answered(PublishOutcome.REFUSED);
     private static final Receiver<Publication> UNREACHABLE =
             publication -> publication.answered(PublishOutcome.UNREACHABLE);
+    private static final Receiver<Publication> UNKNOWN = publication -> publication.answered(PublishOutcome.UNKNOWN);
 
     private final Message message;
     private final long sequenceNumber;
@@ -60,6 +61,7 @@ public final class Publication implements Sized {
             case ACCEPTED -> ACCEPTED;
             case REFUSED -> REFUSED;
             case UNREACHABLE -> UNREACHABLE;
+                    case UNKNOWN -> UNKNOWN;
         };
         from.send(publisherLoop, answer, this);
     }

@@ -6,6 +6,8 @@ public enum PublishOutcome {
     ACCEPTED,
     /** A queue is full and refuses new messages. */
     REFUSED,
-    /** A queue cannot be reached, or could not be before it answered: nobody can tell whether it has the message. */
-    UNREACHABLE
+    /** A queue cannot be reached, and does not have the message. */
+    UNREACHABLE,
+    /** The link to a queue was lost before it answered: nobody can tell whether it has the message. */
+    UNKNOWN
 }

@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue;
 /**
  * What publishers of this node have sent to a queue elsewhere and wait to hear of: it may not be safe there yet.
  *
- * @param bytes of {@link io.jumpmq.broker.message.Message#footprint}
+ * @param bytes what they take here while they wait
  * @param millis how long the oldest has waited
  */
 public record QueueLag(int messages, long bytes, long millis) {

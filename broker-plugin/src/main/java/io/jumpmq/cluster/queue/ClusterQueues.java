@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.QueuePlacement;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -91,6 +92,12 @@ public final class ClusterQueues implements QueuePlacement {
         }
         boolean isOver = !queue.isRecoverable() && !site.node().equals(self);
         return isOver ? new UnreachableQueue(queue.name()) : here.get();
+    }
+
+    @Override
+    public LinkFigures link(NodeId node) {
+        Home home = homes.get(node);
+        return home == null ? LinkFigures.NONE : home.linkFigures();
     }
 
     private Home home(NodeId node) {

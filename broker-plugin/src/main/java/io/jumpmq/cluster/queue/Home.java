@@ -1,5 +1,7 @@
 package io.jumpmq.cluster.queue;
 
+import java.util.concurrent.atomic.LongAdder;
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.MessageFormat;
@@ -36,6 +38,9 @@ final class Home {
     /** How many links have as much on their way as they may. */
     private final AtomicInteger full = new AtomicInteger();
 
+    private final LongAdder dropped = new LongAdder();
+
+    /** That of any link. */
     private volatile @Nullable HomeCongestion alarm;
 
     Home(NodeId node, Incarnation self, List<MessageFormat> formats, Links links, List<Loop> loops) {
@@ -79,7 +84,19 @@ final class Home {
                 .reduce(QueueLag.NONE, QueueLag::and);
     }
 
-    /** Whether it has any. */
+    LinkFigures linkFigures() {
+        return new LinkFigures(
+                links.stream().map(HomeLink::unreceived).reduce(QueueLag.NONE, QueueLag::and),
+                links.stream().flatMap(link -> link.lags().values().stream()).reduce(QueueLag.NONE, QueueLag::and),
+                dropped.sum());
+    }
+
+    /** A message could not be sent, and its publisher is not told. */
+    void countDropped() {
+        dropped.increment();
+    }
+
+    /** Whether it has any queues. */
     boolean isUsed() {
         return !queues.isEmpty();
     }
@@ -115,9 +132,14 @@ final class Home {
         full.addAndGet(change);
     }
 
-    /** The node has an alarm, in its own words; empty: it is over. */
-    void alarm(String why) {
-        alarm = why.isEmpty() ? null : new HomeCongestion(why);
+    /** A link has heard that an alarm begins or ends. */
+    synchronized void alarmChanged() {
+        alarm = links.stream()
+                .map(HomeLink::alarm)
+                .filter(why -> !why.isEmpty())
+                .findFirst()
+                .map(HomeCongestion::new)
+                .orElse(null);
     }
 
     /** Why publishers have to wait; null: they need not. */
@@ -126,18 +148,8 @@ final class Home {
         return lasting == null && full.get() > 0 ? HomeCongestion.BUSY : lasting;
     }
 
-    /** Whether publishers to a queue should pause for its consumers. */
-    void throttle(long id, boolean on) {
-        RemoteQueue queue = queues.get(id);
-        if (queue != null) {
-            queue.throttle(on);
-        }
-    }
-
-    /** A link is lost: nobody there will say when what it said is over. */
-    void forgetLimits() {
-        alarm = null;
-        queues.values().forEach(queue -> queue.throttle(false));
+    @Nullable RemoteQueue queue(long id) {
+        return queues.get(id);
     }
 
     /** A queue's home tells how it stands. */

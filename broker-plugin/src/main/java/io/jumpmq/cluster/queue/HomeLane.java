@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.queue.PublishOutcome;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.loop.Loop;
@@ -284,10 +285,13 @@ final class HomeLane implements LaneHandler {
             Report report = Numbers.REPORTS.read(in);
             long subject = in.readLong();
             switch (report) {
-                case HAVE -> publishes.have(subject, in.readLong());
+                case HAVE -> {
+                    publishes.received(in.readLong(), in.readLong());
+                    publishes.have(subject, in.readLong());
+                }
                 case OUTCOME -> publishes.settled(subject, Numbers.PUBLISH_OUTCOMES.read(in));
-                case CONGESTION -> home.alarm(new String(MessageReader.bytes(in), UTF_8));
-                case THROTTLE -> home.throttle(subject, in.readBoolean());
+                case CONGESTION -> link.onAlarm(new String(MessageReader.bytes(in), UTF_8));
+                case THROTTLE -> link.onThrottle(subject, in.readBoolean());
                 case ANSWER -> questions.answered(subject, in);
                 case FIGURES -> home.figures(subject, FiguresCodec.read(in));
                 default -> toConsumer(report, subject, in);
@@ -327,6 +331,10 @@ final class HomeLane implements LaneHandler {
         return publishes.lags();
     }
 
+    QueueLag unreceived() {
+        return publishes.unreceived();
+    }
+
     // The end.
 
     @Override
@@ -339,7 +347,7 @@ final class HomeLane implements LaneHandler {
     void giveUp() {
         isGivenUp = true;
         outbox.close();
-        publishes.giveUp();
+        publishes.giveUp(isOpen ? PublishOutcome.UNKNOWN : PublishOutcome.UNREACHABLE);
         List<Consumer> served = new ArrayList<>(consumers.values());
         consumers.keySet().forEach(home::forget);
         consumers.clear();

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import java.util.HashMap;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.cluster.link.Links;
@@ -24,6 +25,11 @@ final class HomeLink {
     private boolean isConnecting;
     private boolean hasTried;
     private volatile Map<Long, QueueLag> lags = Map.of();
+    private volatile QueueLag unreceived = QueueLag.NONE;
+
+    // What the home has said by this lane. It ends with the lane, for nobody will say when it is over.
+    private volatile String alarm = "";
+    private final Map<Long, RemoteQueue> throttled = new HashMap<>();
 
     /** That of the last delivery that came by any lane: those of earlier ones must not be taken for it. */
     private int lastAttempt;
@@ -52,6 +58,9 @@ final class HomeLink {
 
     /** The lane to use; null: the home cannot be reached. */
     @Nullable HomeLane lane() {
+        if (!hasTried && home.isUsed()) {
+            connect(); // A client may know of the first queue before this loop is told.
+        }
         return lane;
     }
 
@@ -93,6 +102,7 @@ final class HomeLink {
             return;
         }
         lags = by.lags();
+        unreceived = by.unreceived();
         if (loop.index() == 0) {
             home.queues().forEach(queue -> by.tell(Order.FIGURES, queue.id()));
         }
@@ -104,11 +114,37 @@ final class HomeLink {
         return lags;
     }
 
+    /** What is not known to have arrived. Any thread. */
+    QueueLag unreceived() {
+        return unreceived;
+    }
+
+    /** The home's alarm, in its own words; empty: it has none. Any thread. */
+    String alarm() {
+        return alarm;
+    }
+
+    void onAlarm(String why) {
+        alarm = why;
+        home.alarmChanged();
+    }
+
+    /** Whether publishers to a queue should pause for its consumers. */
+    void onThrottle(long id, boolean on) {
+        RemoteQueue queue = on ? throttled.computeIfAbsent(id, home::queue) : throttled.remove(id);
+        if (queue != null) {
+            queue.throttle(on ? 1 : -1);
+        }
+    }
+
     /** A lane is lost, or could not be had. */
     void lost() {
         lane = null;
         lags = Map.of();
-        home.forgetLimits();
+        unreceived = QueueLag.NONE;
+        onAlarm("");
+        throttled.values().forEach(queue -> queue.throttle(-1));
+        throttled.clear();
         isConnecting = false;
         if (home.isUsed()) {
             connect();

@@ -42,9 +42,11 @@ final class HostedPublishes implements ConfirmWindow.Output {
     /** Queues whose publishers were told to pause, by their ids. */
     private final Map<Long, QueuePort> throttled = new HashMap<>();
 
+    private long receivedNumber;
     private long receivedBytes;
+    private long toldReceivedBytes;
     private long takenBytes;
-    private long toldBytes;
+    private long toldTakenBytes;
     private long toldSafe;
     private String toldAlarm = "";
     private boolean looksAgain;
@@ -60,7 +62,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
     void publish(long id, QueuePort queue, ByteBuf in) {
         int start = in.readerIndex();
         boolean isAwaited = in.readBoolean();
-        publish(id, queue, reader.read(in), isAwaited, window.open(), in.readerIndex() - start);
+        publish(id, queue, reader.read(in), isAwaited, nextNumber(), in.readerIndex() - start);
     }
 
     /** Reads a message that has to wait for its queue. What this answers publishes it; until then, it takes room. */
@@ -68,7 +70,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
         int start = in.readerIndex();
         boolean isAwaited = in.readBoolean();
         Message message = reader.read(in);
-        long number = window.open();
+        long number = nextNumber();
         int bytes = in.readerIndex() - start;
         return () -> publish(id, queue.get(), message, isAwaited, number, bytes);
     }
@@ -100,7 +102,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
         queue.take(
                 loop,
                 new Transfer(new Delivery(message, position, 0, acquiredCount, deliveryCount), expiresAtMillis, after),
-                new Publication(message, window.open(), 1, loop, settlement));
+                new Publication(message, nextNumber(), 1, loop, settlement));
         outbox.wake();
     }
 
@@ -125,6 +127,24 @@ final class HostedPublishes implements ConfirmWindow.Output {
         outbox.answer(in.readLong(), new QueueReply.Answered<>(isAwaited), ByteBuf::writeBoolean);
     }
 
+    private long nextNumber() {
+        receivedNumber = window.open();
+        return receivedNumber;
+    }
+
+    private void tellHave() {
+        if (receivedBytes != toldReceivedBytes || takenBytes != toldTakenBytes || window.oldest() - 1 != toldSafe) {
+            toldReceivedBytes = receivedBytes;
+            toldTakenBytes = takenBytes;
+            toldSafe = window.oldest() - 1;
+            outbox.begin(Report.HAVE, toldSafe)
+                    .writeLong(receivedNumber)
+                    .writeLong(receivedBytes)
+                    .writeLong(takenBytes);
+            outbox.end();
+        }
+    }
+
     private void onSettled(Publication publication, PublishOutcome outcome) {
         long number = publication.sequenceNumber();
         if (outcome == PublishOutcome.UNREACHABLE) {
@@ -141,12 +161,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
         if (congestion == Congestion.NONE) {
             takenBytes = receivedBytes;
         }
-        if (takenBytes != toldBytes || window.oldest() - 1 != toldSafe) {
-            toldBytes = takenBytes;
-            toldSafe = window.oldest() - 1;
-            outbox.begin(Report.HAVE, toldSafe).writeLong(toldBytes);
-            outbox.end();
-        }
+        tellHave();
         tell(congestion.isAlarm() ? congestion.reason() + " on node " + node : "");
         throttled.entrySet().removeIf(queue -> {
             boolean isOver = !queue.getValue().isThrottled();
@@ -172,7 +187,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
     }
 
     private void tell(String alarm) {
-        if (!alarm.equals(toldAlarm) && receivedBytes > 0) {
+        if (!alarm.equals(toldAlarm)) {
             toldAlarm = alarm;
             MessageWriter.write(outbox.begin(Report.CONGESTION, 0), alarm.getBytes(UTF_8));
             outbox.end();

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -28,7 +29,10 @@ final class RemoteQueue implements QueuePort {
     private final long id;
     private final Home home;
     private final UnreachableQueue unreachable;
-    private volatile boolean throttled;
+    
+    /** By how many lanes its home has said that it is throttled. */
+    private final AtomicInteger throttled = new AtomicInteger();
+
     private volatile boolean isClosed;
     private volatile QueueFigures figures = UnreachableQueue.NO_FIGURES;
 
@@ -52,7 +56,9 @@ final class RemoteQueue implements QueuePort {
     @Override
     public void publish(Loop from, Message message) {
         HomeLane lane = home.lane(from);
-        if (lane != null) {
+        if (lane == null) {
+            home.countDropped();
+        } else {
             lane.publish(this, message, null);
         }
     }
@@ -84,11 +90,12 @@ final class RemoteQueue implements QueuePort {
 
     @Override
     public boolean isThrottled() {
-        return throttled || home.congestion() != null;
+        return throttled.get() > 0 || home.congestion() != null;
     }
 
-    void throttle(boolean on) {
-        throttled = on;
+    /** So many lanes more say that it is throttled, or fewer. */
+    void throttle(int change) {
+        throttled.addAndGet(change);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import java.util.ArrayDeque;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.Delivery;
@@ -25,6 +26,9 @@ final class SentPublishes {
 
     private record Sent(RemoteQueue queue, Publication publication, long millis) {}
 
+    /** When the bytes from an offset on were sent. */
+    private record Mark(long offset, long millis) {}
+
     private final Home home;
     private final Loop loop;
     private final MessageWriter writer = new MessageWriter();
@@ -33,7 +37,13 @@ final class SentPublishes {
     private final UnackedDeliveries<Sent> open = new UnackedDeliveries<>();
 
     private final UnackedDeliveries.Taker<Sent> accepted;
+    
+    /** One for each millisecond in which something was sent that has not arrived. */
+    private final ArrayDeque<Mark> marks = new ArrayDeque<>();
+
     private long sentBytes;
+    private long receivedNumber;
+    private long receivedBytes;
     private long takenBytes;
     private boolean isFull;
 
@@ -78,11 +88,35 @@ final class SentPublishes {
     }
 
     private void count(int bytes) {
+        if (marks.isEmpty() || marks.getLast().millis != loop.nowMillis()) {
+            marks.add(new Mark(sentBytes, loop.nowMillis()));
+        }
         sentBytes += bytes;
         if (!isFull && sentBytes - takenBytes > WINDOW_BYTES) {
             isFull = true;
             home.full(1);
         }
+    }
+
+    /** All up to a number have arrived, and so many bytes. */
+    void received(long number, long bytes) {
+        receivedNumber = number;
+        receivedBytes = bytes;
+        Mark oldest = null;
+        while (!marks.isEmpty() && marks.getFirst().offset <= bytes) {
+            oldest = marks.removeFirst();
+        }
+        if (oldest != null && bytes < sentBytes) {
+            marks.addFirst(oldest);
+        }
+    }
+
+    /** What is not known to have arrived. */
+    QueueLag unreceived() {
+        return new QueueLag(
+                (int) (open.nextTag() - 1 - receivedNumber),
+                sentBytes - receivedBytes,
+                marks.isEmpty() ? 0 : loop.nowMillis() - marks.getFirst().millis);
     }
 
     /**
@@ -125,12 +159,12 @@ final class SentPublishes {
     }
 
     /** Nobody will say any more what became of them. */
-    void giveUp() {
+    void giveUp(PublishOutcome outcome) {
         if (isFull) {
             isFull = false;
             home.full(-1);
         }
-        open.takeUpTo(open.nextTag() - 1, (number, sent) -> sent.publication.answer(loop, PublishOutcome.UNREACHABLE));
+        open.takeUpTo(open.nextTag() - 1, (number, sent) -> sent.publication.answer(loop, outcome));
     }
 
     /** What publishers wait to hear of, by queue. */

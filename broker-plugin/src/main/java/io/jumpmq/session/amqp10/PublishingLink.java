@@ -40,6 +40,9 @@ final class PublishingLink implements LinkMachine {
 
     private static final ErrorCondition FULL =
             new ErrorCondition(AmqpError.RESOURCE_LIMIT_EXCEEDED, "a queue is full, and refuses new messages");
+    private static final ErrorCondition HOME_LOST = new ErrorCondition(
+            AmqpError.INTERNAL_ERROR,
+            "a queue's node was lost before it answered: send the message again, which may duplicate it");
 
     private final SessionMachine session;
     private final Receiver link;
@@ -276,6 +279,7 @@ final class PublishingLink implements LinkMachine {
         switch (outcome) {
             case ACCEPTED -> settle(delivery, Accepted.getInstance());
             case REFUSED -> reject(delivery, FULL);
+            case UNKNOWN -> reject(delivery, HOME_LOST);
             case UNREACHABLE -> settle(delivery, Released.getInstance());
         }
         topUp();

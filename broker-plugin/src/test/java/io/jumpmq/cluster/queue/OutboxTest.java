@@ -130,30 +130,60 @@ class OutboxTest {
         lost.release();
     }
 
-    /** Its publisher has been told that nobody knows: if the next life took the message, it would be there twice. */
-    @Test
-    void aPublishIsNotTakenByAnotherLifeOfItsHome() {
+    private long declare() {
         node.broker()
                 .prepare(List.of(new Command.DeclareQueue(
                         SimulatedNode.VHOST, "q", false, false, false, FieldTable.EMPTY, TestIds.OPERATOR)));
+        return node.vhost().requireQueue("q").id();
+    }
+
+    /** Sends the first batch of a lane, with one message. */
+    private void publish(Incarnation meant, long queue) {
+        Message message = new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1]);
+        Outbox to = new Outbox(loop, () -> {});
+        loop.run(() -> {
+            to.open(new TestLane(meant, 1));
+            new MessageWriter().write(to.begin(Order.PUBLISH, queue).writeBoolean(false), message);
+            to.end();
+        });
+    }
+
+    private record Have(long safe, long received, long receivedBytes, long takenBytes) {
+        static Have read(ByteBuf in) {
+            assertThat(Numbers.REPORTS.read(in)).isEqualTo(Report.HAVE);
+            return new Have(in.readLong(), in.readLong(), in.readLong(), in.readLong());
+        }
+    }
+
+    @Test
+    void aCongestedHomeTellsWhatItHasReceivedAndWithholdsCredit() {
+        publish(RECEIVER, declare());
+        QueueHost host = new QueueHost(node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), () -> {});
+        Inbox answers = new Inbox(RECEIVER);
+        node.broker().memory().limit(0);
+        loop.run(() -> {
+            host.opened(new TestLane(RECEIVER, 9));
+            host.received(sent.remove());
+        });
+        node.advance(100);
+        Have congested = Have.read(answers.receive(sent.remove()));
+        long bytes = congested.receivedBytes();
+        assertThat(bytes).isPositive();
+        assertThat(congested).isEqualTo(new Have(1, 1, bytes, 0));
+        assertThat(sent).isEmpty();
+
+        node.broker().memory().limit(Long.MAX_VALUE);
+        node.advance(100);
+        assertThat(Have.read(answers.receive(sent.remove()))).isEqualTo(new Have(1, 1, bytes, bytes));
+    }
+
+    /** Its publisher has been told that nobody knows: if the next life took the message, it would be there twice. */
+    @Test
+    void aPublishIsNotTakenByAnotherLifeOfItsHome() {
+        long id = declare();
         QueuePort queue = node.vhost().requireQueue("q").port();
-        long id = node.vhost().requireQueue("q").id();
         for (Incarnation meant : List.of(new Incarnation(RECEIVER.node(), RECEIVER.number() - 1), RECEIVER)) {
-            Outbox to = new Outbox(loop, () -> {});
-            loop.run(() -> to.open(new TestLane(meant, 1)));
-            loop.run(() -> {
-                ByteBuf out = to.begin(Order.PUBLISH, id);
-                out.writeBoolean(false);
-                new MessageWriter()
-                        .write(
-                                out,
-                                new Message(
-                                        "",
-                                        new byte[0],
-                                        BasicFormat.INSTANCE.header(MessageProperties.NONE),
-                                        new byte[1]));
-                to.end();
-            });
+            publish(meant, id);
             QueueHost host = new QueueHost(node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), () -> {});
             if (meant.equals(RECEIVER)) {
                 loop.run(() -> host.received(sent.remove()));

@@ -1,5 +1,7 @@
 package io.jumpmq.session.amqp091;
 
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.session.PublisherFlow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -71,6 +73,12 @@ class HomeCongestionTest {
         return count;
     }
 
+    /** Others hear of it with the next answer, within a second. */
+    private void raiseFarAlarm() {
+        nodes.far.broker().memory().limit(0);
+        nodes.near.advance(1_000);
+    }
+
     /** What a client was told. */
     private static List<String> told(SteppedClient client) {
         FrameReader reader = new FrameReader(0);
@@ -100,7 +108,7 @@ class HomeCongestionTest {
 
     @Test
     void aNodesAlarmBlocksThoseWhoPublishToItsQueues() {
-        nodes.far.broker().memory().limit(0);
+        raiseFarAlarm();
         publish(toFar, "far");
         publish(toNear, "near");
         toFar.ask();
@@ -118,7 +126,7 @@ class HomeCongestionTest {
 
     @Test
     void anAlarmEndsWithTheLinkThatToldOfIt() {
-        nodes.far.broker().memory().limit(0);
+        raiseFarAlarm();
         publish(toFar, "far");
         toFar.ask();
         assertThat(toFar.pauseMillis()).isPositive();
@@ -127,8 +135,8 @@ class HomeCongestionTest {
         assertThat(toFar.pauseMillis()).isZero();
     }
 
-    @Test
-    void publishersPauseForConsumersThatDrainALongQueueElsewhere() {
+    /** Has a fast consumer drain a long queue. Returns it. */
+    private SteppedClient throttleFar() {
         SteppedClient consumer = nodes.far.connect(ConnectionSettings.DEFAULT);
         tell(consumer, out -> {
             out.writeBytes(SteppedClient.opening());
@@ -146,6 +154,29 @@ class HomeCongestionTest {
         nodes.near.advance(10);
         publish(toFar, "far");
         publish(toFar, "far");
+        return consumer;
+    }
+
+    @Test
+    void aThrottledQueueDoesNotHideTheAlarmOfAnotherHome() {
+        throttleFar();
+        TwoNodes others = new TwoNodes();
+        others.far.broker().memory().limit(0);
+        others.near.advance(1_000);
+        List<String> alarms = new ArrayList<>();
+        PublisherFlow flow = new PublisherFlow(((ConnectionMachine) toFar.machine()).context(), alarms::add);
+
+        for (TwoNodes home : List.of(nodes, others, nodes)) {
+            flow.publishing(new QueuePort[] {home.near.vhost().requireQueue("far").port()});
+        }
+
+        assertThat(flow.pauseMillis()).isEqualTo(PublisherFlow.CONGESTED_MILLIS);
+        assertThat(alarms).containsExactly("low on memory on node n2");
+    }
+
+    @Test
+    void publishersPauseForConsumersThatDrainALongQueueElsewhere() {
+        SteppedClient consumer = throttleFar();
         publish(toNear, "near");
         assertThat(toFar.pauseMillis()).isBetween(1L, 10L);
         assertThat(toNear.pauseMillis()).isZero();
@@ -174,5 +205,50 @@ class HomeCongestionTest {
         nodes.cut();
         toFar.ask();
         assertThat(toFar.pauseMillis()).isZero();
+    }
+
+    /** It may be its acknowledgements that end the alarm. */
+    @Test
+    void whoPublishedBeforeAnAlarmElsewhereIsReadUntilItPublishesThereAgain() {
+        publish(toFar, "far");
+        raiseFarAlarm();
+        publish(open(), "far");
+        publish(toFar, "near");
+        assertThat(toFar.pauseMillis()).isZero();
+        assertThat(told(toFar)).isEmpty();
+
+        publish(toFar, "far");
+        assertThat(toFar.pauseMillis()).isPositive();
+    }
+
+    @Test
+    void anAlarmHereDoesNotBlockWhoPublishedHereBeforeIt() {
+        publish(toFar, "near");
+        nodes.near.broker().memory().limit(0);
+        publish(toFar, "far");
+        assertThat(toFar.pauseMillis()).isZero();
+        assertThat(nodes.queue("far").figures().ready()).isEqualTo(1);
+
+        publish(toFar, "near");
+        assertThat(told(toFar)).containsExactly("ConnectionBlocked[reason=low on memory]");
+    }
+
+    @Test
+    void deadLettersThatALinkDoesNotTakeStopThoseWhoCauseThem() {
+        FieldTable dying = FieldTable.of(
+                Map.of("x-max-length", 0, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", "far"));
+        tell(
+                toNear,
+                out -> FrameWriter.method(
+                        out, 1, new Method.QueueDeclare("dying", false, false, false, false, false, dying)));
+        nodes.near.broker().memory().limit(50L * BODY_BYTES);
+        nodes.stall();
+        int published = publishMany(toNear, "dying");
+        assertThat(published).isBetween(10, 50);
+
+        nodes.goOn();
+        toNear.ask();
+        assertThat(toNear.pauseMillis()).isZero();
+        assertThat(nodes.queue("far").figures().ready()).isEqualTo(published);
     }
 }

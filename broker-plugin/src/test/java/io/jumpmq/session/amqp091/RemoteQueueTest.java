@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp091;
 
+import io.jumpmq.broker.queue.LinkFigures;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -195,6 +196,40 @@ class RemoteQueueTest {
     }
 
     @Test
+    void aMandatoryMessageThatMayHaveArrivedDoesNotComeBack() throws IOException {
+        open("cancels");
+        confirms();
+        nodes.stall();
+        play(publish("hi").replace("routing-key=far", "routing-key=far mandatory=true"));
+        nodes.cut();
+        play("< 1 basic.nack delivery-tag=1");
+    }
+
+    private LinkFigures link() {
+        return near.broker().link(nodes.far.broker().incarnation().node());
+    }
+
+    @Test
+    void aLinkTellsOfMessagesWhosePublishersWantNoAnswer() throws IOException {
+        open("cancels");
+        play(publish("arrives"));
+        near.advance(5_000);
+        assertThat(link()).isEqualTo(LinkFigures.NONE);
+
+        nodes.stall();
+        play(publish("one") + publish("two"));
+        near.advance(2_000);
+        assertThat(link().unreceived().messages()).isEqualTo(2);
+        assertThat(link().unreceived().bytes()).isPositive();
+        assertThat(link().unreceived().millis()).isBetween(1_000L, 2_000L);
+
+        nodes.cut();
+        nodes.cut(); // The first attempt after a lane that has lasted comes at once.
+        play(publish("dropped"));
+        assertThat(link()).isEqualTo(new LinkFigures(QueueLag.NONE, QueueLag.NONE, 1));
+    }
+
+    @Test
     void aTransactionFails() throws IOException {
         open("cancels");
         play("""
@@ -376,6 +411,7 @@ class RemoteQueueTest {
         play(publish("two"));
         near.advance(2_000);
         assertThat(port.lag().messages()).isEqualTo(1);
+        assertThat(link().unflushed()).isEqualTo(port.lag());
         assertThat(port.lag().millis()).isBetween(1_000L, 2_000L);
         nodes.cut();
         assertThat(port.lag()).isEqualTo(QueueLag.NONE);

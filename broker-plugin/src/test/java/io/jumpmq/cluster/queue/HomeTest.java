@@ -1,0 +1,92 @@
+package io.jumpmq.cluster.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.broker.queue.HomeCongestion;
+import io.jumpmq.cluster.link.LaneAcceptor;
+import io.jumpmq.cluster.link.LaneHandler;
+import io.jumpmq.cluster.link.Links;
+import io.jumpmq.simulation.NodeStorage;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.simulation.Simulation;
+import io.jumpmq.value.FieldTable;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Another node, as two loops see it by their own lanes. */
+class HomeTest {
+    private final SimulatedNode node = new SimulatedNode(
+            Simulation.inOrder(0), new NodeStorage.Volatile(), new SimulatedNode.Shape(2, 1 << 20, 1 << 20));
+    private final List<LaneHandler> lanes = new ArrayList<>();
+    private final Home home = new Home(NodeId.of(9, 9), TestIds.NODE, List.of(), new RecordingLinks(), node.loops());
+    private final RemoteQueue queue;
+
+    HomeTest() throws IOException {
+        node.broker()
+                .prepare(List.of(new Command.DeclareQueue(
+                        SimulatedNode.VHOST, "q", false, false, false, FieldTable.EMPTY, TestIds.OPERATOR)));
+        queue = new RemoteQueue(node.vhost().requireQueue("q"), 1, home);
+        home.add(queue);
+    }
+
+    private final class RecordingLinks implements Links {
+        @Override
+        public void serve(Service service, LaneAcceptor acceptor) {}
+
+        @Override
+        public void open(NodeId peer, Service service, int there, Loop loop, LaneHandler handler) {
+            lanes.add(handler);
+        }
+
+        @Override
+        public void open(String host, int port, Loop loop, LaneHandler handler) {}
+    }
+
+    /** The first batch of a lane, up to what its one report says. */
+    private ByteBuf batch(Report report) {
+        ByteBuf out = Unpooled.buffer().writeBoolean(true).writeLong(1).writeLong(TestIds.NODE.number());
+        Numbers.REPORTS.write(out, report);
+        return out.writeLong(queue.id());
+    }
+
+    @Test
+    void aLoopHasALaneBeforeItIsToldOfTheFirstQueue() {
+        assertThat(lanes).isEmpty();
+        assertThat(home.lane(node.loops().get(1))).isNotNull();
+        node.settle();
+        assertThat(lanes).hasSize(2);
+    }
+
+    @Test
+    void anAlarmOutlivesALaneThatDidNotTellOfIt() {
+        node.settle();
+        ByteBuf alarm = batch(Report.CONGESTION);
+        MessageWriter.write(alarm, "low on disk".getBytes(UTF_8));
+        lanes.get(0).received(alarm);
+
+        lanes.get(1).closed("lost");
+        assertThat(queue.congestion()).isEqualTo(new HomeCongestion("low on disk"));
+        lanes.get(0).closed("lost");
+        assertThat(queue.congestion()).isNull();
+    }
+
+    @Test
+    void aQueueIsThrottledWhileAnyLaneSaysSo() {
+        node.settle();
+        lanes.forEach(lane -> lane.received(batch(Report.THROTTLE).writeBoolean(true)));
+
+        lanes.get(1).closed("lost");
+        assertThat(queue.isThrottled()).isTrue();
+        lanes.get(0).closed("lost");
+        assertThat(queue.isThrottled()).isFalse();
+    }
+}
