@@ -1,5 +1,6 @@
 package io.jumpmq.cli.perf;
 
+import java.util.concurrent.CompletableFuture;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.jumpmq.amqp.Method;
@@ -44,6 +45,7 @@ public final class PerfCommand implements Callable<Integer> {
     private static final int INTERVAL_MILLIS = 1_000;
     private static final int DRAIN_MILLIS = 60_000;
     private static final int DRAIN_STEP_MILLIS = 300;
+    private static final int TOTALS_MILLIS = 5_000;
     private static final String HASH = "x-consistent-hash";
     private static final double[] PERCENTILES = {50, 75, 95, 99, 99.9};
 
@@ -266,7 +268,8 @@ public final class PerfCommand implements Callable<Integer> {
         List<Closeable> links = new ArrayList<>();
         Run run = new Run(Math.max(1, producers), consumerMessages);
         Meter meter = new Meter();
-        Thread stop = new Thread(run::end, "perf-stop");
+        CompletableFuture<Boolean> reported = new CompletableFuture<>();
+        Thread stop = new Thread(() -> stop(run, reported), "perf-stop");
         try {
             if (!predeclared) {
                 try (Link link = Link.open(target)) {
@@ -289,6 +292,7 @@ public final class PerfCommand implements Callable<Integer> {
             });
             report(run, meter);
         } finally {
+            reported.complete(true);
             run.end();
             for (Closeable link : links) {
                 link.close();
@@ -299,6 +303,12 @@ public final class PerfCommand implements Callable<Integer> {
             throw failure;
         }
         return 0;
+    }
+
+    /** Upon Ctrl-C: the process ends when this returns, so it waits for the totals. */
+    private static void stop(Run run, CompletableFuture<Boolean> reported) {
+        run.end();
+        reported.completeOnTimeout(false, TOTALS_MILLIS, TimeUnit.MILLISECONDS).join();
     }
 
     private Runnable subscriber(Target target, String from, Meter meter, Run run, List<Closeable> links)
