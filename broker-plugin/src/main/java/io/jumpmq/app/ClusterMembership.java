@@ -327,7 +327,8 @@ final class ClusterMembership implements AutoCloseable {
         links.close();
     }
 
-    private void handOver() {
+    /** Has another node lead if this one does, and waits a moment for that. */
+    void handOver() {
         MemberState own = null;
         NodeId successor = null;
         for (MemberState member : node.members()) {

@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.management.Availability;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.MemoryBudget;
 import io.jumpmq.broker.MessageStore;
@@ -98,6 +99,7 @@ final class RunningBroker implements AutoCloseable {
                 settings.maxConnections,
                 this::serverProperties,
                 node.connections());
+        node.availability().listen(new Serving());
     }
 
     /**
@@ -317,6 +319,7 @@ final class RunningBroker implements AutoCloseable {
                 clock,
                 broker,
                 new Connections(),
+                new Availability(),
                 memory,
                 settings.dataDirectory,
                 settings.defaultQueueType,
@@ -394,13 +397,31 @@ final class RunningBroker implements AutoCloseable {
     }
 
     private void serveOrPause(boolean hasQuorum) {
-        if (hasQuorum) {
-            LOG.info("This node serves clients");
-            server.resume();
-        } else {
+        if (!hasQuorum) {
             LOG.warn(
                     "This node can agree on nothing with others of its cluster, and serves no clients until it can: cluster.minority = pause");
-            server.pause("this node can agree on nothing with others of its cluster: try another one");
+        }
+        node.availability().pauseInMinority(!hasQuorum);
+    }
+
+    private final class Serving implements Availability.Listener {
+        @Override
+        public void pause(String reason) {
+            LOG.info("Clients are sent away: {}", reason);
+            server.pause(reason + ": try another one");
+        }
+
+        @Override
+        public void resume() {
+            LOG.info("This node serves clients");
+            server.resume();
+        }
+
+        @Override
+        public void handOver() {
+            if (cluster != null) {
+                cluster.handOver();
+            }
         }
     }
 

@@ -191,11 +191,34 @@ final class ClusterCommands {
                                 : "NO CHANGES CAN BE AGREED ON from there; messages flow.\n")
                 .append('\n');
         rows.forEach(row -> text.append(line(row, rows)));
+        status.path("links").forEach(link -> text.append(link(link)));
         status.path("moves").forEach(move -> text.append(move(move)));
         alarms.forEach(alarm -> text.append("\n! ").append(alarm));
-        return alarms.isEmpty() && status.path("moves").isEmpty()
-                ? text.toString()
-                : text.append('\n').toString();
+        return text.toString().stripTrailing() + "\n";
+    }
+
+    /** Nothing, of one that has nothing to tell. */
+    private static String link(JsonNode link) {
+        String to = "\nTo " + link.path("name").asText() + ", ";
+        long dropped = link.path("dropped").asLong();
+        return lag(to + "not received yet", link.path("unreceived"))
+                + lag(to + "not flushed yet", link.path("unflushed"))
+                + (dropped == 0
+                        ? ""
+                        : String.format(Locale.ROOT, "%sdropped while it was unreachable: %,d messages", to, dropped));
+    }
+
+    private static String lag(String title, JsonNode lag) {
+        long messages = lag.path("messages").asLong();
+        return messages == 0
+                ? ""
+                : String.format(
+                        Locale.ROOT,
+                        "%s: %,d messages, %,d bytes, %,d ms",
+                        title,
+                        messages,
+                        lag.path("bytes").asLong(),
+                        lag.path("milliseconds").asLong());
     }
 
     private static String move(JsonNode move) {

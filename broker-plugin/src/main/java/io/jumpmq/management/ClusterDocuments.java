@@ -1,5 +1,7 @@
 package io.jumpmq.management;
 
+import io.jumpmq.broker.queue.QueueLag;
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
 import java.util.LinkedHashMap;
@@ -65,8 +67,13 @@ final class ClusterDocuments {
                 .toList();
     }
 
-    /** In RabbitMQ's fields. */
-    static List<Map<String, Object>> links(Cluster cluster) {
+    static Map<String, Object> lag(QueueLag lag) {
+        return Map.of("messages", lag.messages(), "bytes", lag.bytes(), "milliseconds", lag.millis());
+    }
+
+    /** In RabbitMQ's fields, and with what is on its way. */
+    static List<Map<String, Object>> links(Node node) {
+        Cluster cluster = node.cluster();
         return cluster.members().stream()
                 .filter(member -> member.isReachable() && !member.member().id().equals(cluster.self()))
                 .map(member -> {
@@ -74,6 +81,10 @@ final class ClusterDocuments {
                     map.put("name", member.member().name());
                     map.put("peer_addr", member.member().host());
                     map.put("peer_port", member.member().port());
+                    LinkFigures link = node.broker().link(member.member().id());
+                    map.put("unreceived", lag(link.unreceived()));
+                    map.put("unflushed", lag(link.unflushed()));
+                    map.put("dropped", link.dropped());
                     return map;
                 })
                 .toList();

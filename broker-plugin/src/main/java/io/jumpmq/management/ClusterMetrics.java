@@ -1,5 +1,8 @@
 package io.jumpmq.management;
 
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.queue.QueueLag;
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
 import java.util.List;
@@ -7,8 +10,10 @@ import java.util.List;
 /** Metrics of how the nodes stand to each other, as this one sees it. */
 final class ClusterMetrics {
     private final Cluster cluster;
+    private final Broker broker;
 
-    ClusterMetrics(Cluster cluster) {
+    ClusterMetrics(Cluster cluster, Broker broker) {
+        this.broker = broker;
         this.cluster = cluster;
     }
 
@@ -29,7 +34,26 @@ final class ClusterMetrics {
                         "cluster_alarms",
                         "Reasons for which this node does not follow the cluster",
                         member.alarms().size());
+            } else {
+                addLink(families, member.member().name(), broker.link(member.member().id()));
             }
         }
+    }
+
+    private static void addLink(MetricFamilies families, String peer, LinkFigures link) {
+        addLag(families, link.unreceived(), "peer", peer, "stage", "unreceived");
+        addLag(families, link.unflushed(), "peer", peer, "stage", "unflushed");
+        families.counter(
+                "cluster_link_dropped_messages",
+                "Published without confirms to queues of a node that could not be reached",
+                link.dropped(),
+                "peer",
+                peer);
+    }
+
+    private static void addLag(MetricFamilies families, QueueLag lag, String... labels) {
+        families.gauge("cluster_link_lag_messages", "On their way to queues of another node", lag.messages(), labels);
+        families.gauge("cluster_link_lag_bytes", "Size of what is on its way to another node", lag.bytes(), labels);
+        families.gauge("cluster_link_lag_seconds", "Age of the oldest message on its way", lag.millis() / 1e3, labels);
     }
 }

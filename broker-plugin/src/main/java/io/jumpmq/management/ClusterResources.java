@@ -47,6 +47,7 @@ final class ClusterResources {
         map.put(
                 "nodes",
                 cluster.members().stream().map(ClusterDocuments::member).toList());
+        map.put("links", ClusterDocuments.links(node));
         map.put("moves", HomeResources.moves(node));
         return map;
     }

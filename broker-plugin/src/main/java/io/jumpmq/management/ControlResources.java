@@ -24,6 +24,8 @@ final class ControlResources {
                     String value = call.json().requiredText("value");
                     return asked(() -> control.set(call.at("key"), value));
                 })
+                .post("/ctl/drain", Call::requireAdministrator, call -> asked(node.availability()::drain))
+                .post("/ctl/revive", Call::requireAdministrator, call -> asked(node.availability()::revive))
                 .post("/ctl/rotate_logs", Call::requireAdministrator, call -> asked(control::rotateLogs));
         addAlways(routes, true);
     }

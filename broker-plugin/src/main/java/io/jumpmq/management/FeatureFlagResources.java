@@ -18,7 +18,7 @@ final class FeatureFlagResources {
                     flag("drop_unroutable_metric", "Unroutable messages that are dropped are counted", ENABLED),
                     flag("empty_basic_get_metric", "Gets from empty queues are counted", ENABLED),
                     flag("implicit_default_bindings", "Bindings to the default exchange are not stored", ENABLED),
-                    flag("maintenance_mode_status", "Nodes under maintenance", UNAVAILABLE),
+                    flag("maintenance_mode_status", "Nodes under maintenance", ENABLED),
                     flag("quorum_queue", "Queues of the type quorum", ENABLED),
                     flag("stream_queue", "Queues of the type stream", UNAVAILABLE),
                     flag("user_limits", "Limits of a user's connections and channels", ENABLED),

@@ -48,8 +48,8 @@ final class HealthResources {
                 .check("/health/checks/certificate-expiration/{within}/{unit}", this::certificates)
                 .check("/health/checks/node-is-mirror-sync-critical", call -> Answer.of(ok()))
                 .check("/health/checks/node-is-quorum-critical", call -> quorum())
-                .check("/health/checks/is-in-service", call -> Answer.of(ok()))
-                .check("/health/checks/ready-to-serve-clients", call -> Answer.of(ok()))
+                .check("/health/checks/is-in-service", call -> inService())
+                .check("/health/checks/ready-to-serve-clients", call -> inService())
                 .check("/health/checks/damaged-messages", call -> damagedMessages())
                 .check("/health/checks/port-listener/{port}", this::port)
                 .check("/health/checks/protocol-listener/{protocol}", this::protocol)
@@ -74,6 +74,11 @@ final class HealthResources {
         map.put("status", "failed");
         map.put("reason", reason);
         return map;
+    }
+
+    private Answer inService() {
+        String whyNot = node.availability().whyNot();
+        return whyNot.isEmpty() ? Answer.of(ok()) : Answer.unhealthy(failed(whyNot));
     }
 
     /** Whether the others can still agree on changes when this node stops. */

@@ -247,7 +247,7 @@ final class OverviewResources {
         map.put("name", node.name());
         map.put("type", node.dataDirectory() == null ? "ram" : "disc");
         map.put("running", true);
-        map.put("being_drained", false);
+        map.put("being_drained", node.availability().isDrained());
         map.put("os_pid", Long.toString(ProcessHandle.current().pid()));
         map.put("uptime", node.uptimeMillis());
         map.put("processors", Runtime.getRuntime().availableProcessors());
@@ -284,7 +284,7 @@ final class OverviewResources {
                 Plugins.all(node).stream().map(plugin -> plugin.get("name")).toList());
         map.put("net_ticktime", 60);
         map.put("metrics_gc_queue_length", Map.of());
-        map.put("cluster_links", ClusterDocuments.links(node.cluster()));
+        map.put("cluster_links", ClusterDocuments.links(node));
         return map;
     }
 

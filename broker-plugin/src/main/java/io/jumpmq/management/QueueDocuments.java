@@ -7,7 +7,6 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.QueueFigures;
-import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.broker.queue.QueueStat;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -69,9 +68,8 @@ final class QueueDocuments {
         if (queue.port().isHere()) {
             return document;
         }
-        QueueLag lag = queue.port().lag();
         Map<String, @Nullable Object> map = new LinkedHashMap<>(document);
-        map.put("lag", Map.of("messages", lag.messages(), "bytes", lag.bytes(), "milliseconds", lag.millis()));
+        map.put("lag", ClusterDocuments.lag(queue.port().lag()));
         return map;
     }
 

@@ -37,6 +37,7 @@ public final class EmbeddedCluster {
                     .host("127.0.0.1")
                     .port(0)
                     .management(0)
+                    .prometheus(0)
                     .exactNodeName(name)
                     .threads(1)
                     .dataDirectory(folder.resolve(name))

@@ -110,6 +110,7 @@ class AuditTest {
                     SteadyClock.ofMachine(),
                     broker,
                     new Connections(),
+                    new Availability(),
                     memory,
                     null,
                     "",

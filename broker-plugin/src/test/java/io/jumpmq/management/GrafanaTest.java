@@ -68,4 +68,15 @@ class GrafanaTest {
                     .allSatisfy(panel -> assertThat(panel.path("targets")).isNotEmpty());
         }
     }
+
+    /** Every node of a cluster tells of every ring. Only epochs stand side by side, to be compared. */
+    @Test
+    void aSingleNumberIsOneForAllNodes() throws Exception {
+        JsonNode dashboard = Api.json(Files.readString(FOLDER.resolve("jumpmq-rings.json")));
+        assertThat(dashboard.path("panels"))
+                .filteredOn(panel -> panel.path("type").asText().equals("stat"))
+                .isNotEmpty()
+                .allSatisfy(panel -> assertThat(panel.findValuesAsText("expr"))
+                        .allMatch(query -> query.startsWith("jumpmq_ring_epoch") || query.matches("(min|max|sum) \\(.*")));
+    }
 }

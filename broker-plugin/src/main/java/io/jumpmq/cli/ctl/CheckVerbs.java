@@ -23,7 +23,7 @@ final class CheckVerbs {
     static void addTo(Map<String, Verb> all) {
         all.put("check_running", new Verb("check_running", 0, 0, CheckVerbs::checkRunning));
         all.put("check_alarms", new Verb("check_alarms", 0, 0, CheckVerbs::checkAlarms));
-        all.put("check_local_alarms", new Verb("check_local_alarms", 0, 0, CheckVerbs::checkAlarms));
+        all.put("check_local_alarms", new Verb("check_local_alarms", 0, 0, CheckVerbs::checkLocalAlarms));
         all.put("alarms", new Verb("alarms", 0, 0, CheckVerbs::checkAlarms));
         all.put("check_virtual_hosts", new Verb("check_virtual_hosts", 0, 0, CheckVerbs::checkVirtualHosts));
         all.put("check_port_connectivity", new Verb("check_port_connectivity", 0, 0, CheckVerbs::checkPorts));
@@ -47,13 +47,25 @@ final class CheckVerbs {
     }
 
     private static void checkAlarms(CtlCommand ctl, List<String> arguments) {
+        String node = Overview.of(ctl).node();
+        ctl.banner("Asking node " + node + " to report any known resource alarms ...");
+        requireNoAlarms(ctl.client().get(ManagementClient.path("nodes")));
+        ctl.say("Node " + node + " reported no alarms, local or clusterwide");
+    }
+
+    private static void checkLocalAlarms(CtlCommand ctl, List<String> arguments) {
         Overview overview = Overview.of(ctl);
         ctl.banner("Asking node " + overview.node() + " to report any local resource alarms ...");
-        String alarms = Overview.alarms(overview.details(ctl));
+        requireNoAlarms(List.of(overview.details(ctl)));
+        ctl.say("Node " + overview.node() + " reported no local alarms");
+    }
+
+    private static void requireNoAlarms(Iterable<JsonNode> nodes) {
+        List<String> alarms = new ArrayList<>();
+        nodes.forEach(node -> Overview.alarms(node).lines().forEach(alarms::add));
         if (!alarms.isEmpty()) {
-            throw new CtlException(CtlException.UNAVAILABLE, "Error:\n" + alarms);
+            throw new CtlException(CtlException.UNAVAILABLE, "Error:\n" + String.join("\n", alarms));
         }
-        ctl.say("Node " + overview.node() + " reported no alarms, local or clusterwide");
     }
 
     private static void checkVirtualHosts(CtlCommand ctl, List<String> arguments) {

@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "ctl",
         description = {
-            "The verbs of rabbitmqctl and rabbitmq-diagnostics, with their columns, formats and exit codes.",
+            "The verbs of rabbitmqctl, rabbitmq-diagnostics and rabbitmq-upgrade, with their columns, formats and exit codes.",
             "'jumpmq ctl help' lists them."
         },
         mixinStandardHelpOptions = true,
@@ -80,7 +80,7 @@ public final class CtlCommand implements Callable<Integer> {
     @Option(
             names = {"-t", "--timeout"},
             paramLabel = "SECONDS",
-            description = "How long await_startup waits.")
+            description = "How long the verbs wait that begin with await.")
     long timeoutSeconds = 300;
 
     @Option(

@@ -30,7 +30,7 @@ final class NodeVerbs {
         all.put("start_app", new Verb("start_app", 0, 0, NodeVerbs::start));
     }
 
-    private static String node(CtlCommand ctl) {
+    static String node(CtlCommand ctl) {
         return ctl.client()
                 .get(ManagementClient.path("ctl", "state"))
                 .path("node")

@@ -25,6 +25,7 @@ final class Verbs {
         DefinitionVerbs.addTo(all);
         GlobalVerbs.addTo(all);
         NodeVerbs.addTo(all);
+        UpgradeVerbs.addTo(all);
         StatusVerbs.addTo(all);
         CheckVerbs.addTo(all);
         ClusterVerbs.addTo(all);

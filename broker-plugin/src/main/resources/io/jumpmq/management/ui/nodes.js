@@ -29,6 +29,7 @@ function state(node) {
         return badge("down", "bad");
     }
     const alarms = [
+        node.being_drained && "drained",
         node.mem_alarm && "memory alarm",
         node.disk_free_alarm && "disk alarm",
         ...(node.cluster?.alarms ?? []),
@@ -83,6 +84,17 @@ const MEMORY_COLUMNS = [
     { title: "Counts for the alarm", minor: true, cell: row => (row.counted ? "yes" : "no") },
 ];
 
+function lag(of) {
+    return of.messages === 0 ? "–" : `${count(of.messages)} messages, ${bytes(of.bytes)}, ${count(of.milliseconds)} ms`;
+}
+
+const LINK_COLUMNS = [
+    { title: "Link to", cell: link => h("a", { href: href("nodes", link.name) }, link.name) },
+    { title: "Not received yet", numeric: true, cell: link => lag(link.unreceived) },
+    { title: "Not flushed yet", numeric: true, cell: link => lag(link.unflushed) },
+    { title: "Dropped while unreachable", numeric: true, minor: true, cell: link => count(link.dropped) },
+];
+
 function memoryRows(memory) {
     return [
         { what: "Messages in queues", bytes: memory.messages, limit: memory.counted_limit, counted: true },
@@ -123,6 +135,8 @@ export function nodePage(view) {
                 ["Threads", count(node.proc_used)],
                 ["Plugins", node.enabled_plugins.join(", ")],
             ]),
+            node.cluster_links.length > 0 &&
+                table({ caption: "Links", columns: LINK_COLUMNS, rows: node.cluster_links, key: link => link.name }),
         );
         patch(
             memory,
