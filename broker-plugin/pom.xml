@@ -232,6 +232,7 @@
                     <include>io/jumpmq/management/DefinitionsTest.java</include>
                     <include>io/jumpmq/management/FieldsTest.java</include>
                     <include>io/jumpmq/management/ManagementApiTest.java</include>
+                    <include>io/jumpmq/management/RabbitMqAdminIT.java</include>
                   </includes>
                   <systemPropertyVariables>
                     <broker.nodes>3</broker.nodes>

@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import static io.jumpmq.app.Installed.python;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
@@ -49,7 +50,6 @@ import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerConta
  * -Dclients.required=true}: then it fails.
  */
 class ClientsIT {
-    private static final boolean REQUIRED = Boolean.getBoolean("clients.required");
     private static final long PATIENCE_SECONDS = 90;
     private static final Path PROGRAMS =
             Path.of("src", "test", "resources", "clients").toAbsolutePath();
@@ -142,24 +142,7 @@ class ClientsIT {
 
     /** Skips what cannot be run here, or fails if it has to be. */
     private static void need(String what, String... probe) throws Exception {
-        boolean there;
-        try {
-            Process process = new ProcessBuilder(probe)
-                    .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            there = process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS) && process.exitValue() == 0;
-        } catch (IOException e) {
-            there = false;
-        }
-        if (!there && REQUIRED) {
-            fail("install " + what);
-        }
-        assumeTrue(there, "not installed: " + what);
-    }
-
-    private static String python() {
-        return Files.isExecutable(Path.of("/usr/bin/python3")) ? "/usr/bin/python3" : "python3";
+        assumeTrue(Installed.has(what, probe), "not installed: " + what);
     }
 
     @Test

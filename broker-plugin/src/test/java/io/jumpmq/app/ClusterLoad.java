@@ -36,8 +36,9 @@ final class ClusterLoad {
     private static final int PREFETCH = 200;
     private static final int KEYS = 300;
     private static final int MAX_BODY_BYTES = 2_000;
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long RETRY_MILLIS = 50;
+    private static final int BURST = 5;
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long RETRY_MILLIS = 150;
     private static final long ACKNOWLEDGE_MILLIS = 20;
 
     private final String exchange;
@@ -155,7 +156,7 @@ final class ClusterLoad {
                     },
                     (tag, multiple) -> settled(open, tag, multiple).clear());
             while (publishes && channel.isOpen()) { // Whoever waits for confirms does not notice otherwise that its node is gone.
-                if (open.size() < MAX_UNCONFIRMED) {
+                for (int i = 0; i < BURST && open.size() < MAX_UNCONFIRMED; i++) {
                     int number = next();
                     open.put(channel.getNextPublishSeqNo(), number);
                     byte[] body = Arrays.copyOf(

@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import org.jspecify.annotations.Nullable;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import java.nio.file.Path;
@@ -14,14 +15,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Homes of queues are killed, stand still or are far away, while clients on every node publish and consume.
+ * Homes of queues are killed, stand still or are far away, while clients on every node publish and consume: RabbitMQ's for Java, and pika.
  *
  * <p>{@code -Dhomes.kills=…} and {@code -Dhomes.seed=…} for more kills, and for others.
  */
 class KilledHomesIT {
     private static final int KILLS = Integer.getInteger("homes.kills", 4);
     private static final long SEED = Long.getLong("homes.seed", 20_261_219);
-    private static final int MAX_MILLIS_BETWEEN = 500;
+    private static final int MAX_MILLIS_BETWEEN = 200;
     private static final int QUEUES = 6;
 
     /** Longer than a link takes to call a silent node lost. */
@@ -33,6 +34,9 @@ class KilledHomesIT {
     private final SplittableRandom random = new SplittableRandom(SEED);
     private ThreeNodes cluster;
     private ClusterLoad load;
+
+    /** Null: it is not installed. */
+    private @Nullable PikaLoad pika;
 
     @BeforeEach
     void start() throws Exception {
@@ -48,11 +52,31 @@ class KilledHomesIT {
             queues.add("q" + i);
         }
         load = new ClusterLoad(cluster.all(), "orders", queues);
+        if (Installed.has("pika (python3-pika)", Installed.python(), "-c", "import pika")) {
+            pika = new PikaLoad(cluster.all());
+        }
     }
 
     @AfterEach
     void end() throws Exception {
+        if (pika != null) {
+            pika.close();
+        }
         cluster.end();
+    }
+
+    private void awaitProgress() throws Exception {
+        load.awaitProgress();
+        if (pika != null) {
+            pika.awaitProgress();
+        }
+    }
+
+    private void check() throws Exception {
+        load.check();
+        if (pika != null) {
+            pika.check();
+        }
     }
 
     private NodeProcess any() {
@@ -61,36 +85,35 @@ class KilledHomesIT {
 
     private void kill(int times) throws Exception {
         for (int i = 1; i <= times; i++) {
-            load.awaitProgress();
+            awaitProgress();
             TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_MILLIS_BETWEEN));
             NodeProcess home = any();
             home.kill();
-            TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_MILLIS_BETWEEN));
             long since = System.nanoTime();
             cluster.start(home).awaitReady();
             System.out.printf(
                     "Kill %d of %d: %s is back after %,d ms%n",
                     i, times, home.name, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since));
         }
-        load.awaitProgress();
+        awaitProgress();
     }
 
     @Test
     void nothingConfirmedIsLostWithAHomeThatIsKilled() throws Exception {
         kill(KILLS);
-        load.check();
+        check();
     }
 
     @Test
     void nothingConfirmedIsLostWithAHomeThatStandsStill() throws Exception {
         for (NodeProcess home : cluster.all()) {
-            load.awaitProgress();
+            awaitProgress();
             home.signal("STOP");
             TimeUnit.SECONDS.sleep(STANDSTILL_SECONDS);
             home.signal("CONT");
         }
-        load.awaitProgress();
-        load.check();
+        awaitProgress();
+        check();
     }
 
     /** 50 ms each way, and one in a hundred packets is sent again. */
@@ -98,6 +121,6 @@ class KilledHomesIT {
     void nothingConfirmedIsLostOverSlowLinks() throws Exception {
         cluster.all().forEach(node -> cluster.proxy(node).slow(50, 1));
         kill(2);
-        load.check();
+        check();
     }
 }

@@ -228,6 +228,10 @@ final class NodeProcess {
         }
     }
 
+    int amqpPort() {
+        return amqpPort;
+    }
+
     Connection connect() throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setHost(host);

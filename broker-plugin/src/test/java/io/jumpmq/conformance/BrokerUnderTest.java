@@ -56,8 +56,10 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
     private final List<String> exchanges = new ArrayList<>();
     private @Nullable Channel channel;
 
-    /** Of a connection to another node of a cluster. */
-    private @Nullable Channel elsewhere;
+    /** To the other nodes of a cluster, which take turns in being home to a test's queues. */
+    private final List<Connection> elsewhere = new ArrayList<>();
+
+    private int turn;
 
     static String uri() {
         return TestedBroker.isGiven() ? TestedBroker.uri() : Embedded.BROKER.uri();
@@ -114,7 +116,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
             connection.abort();
         }
         connections.clear();
-        elsewhere = null;
+        elsewhere.clear();
         if (!queues.isEmpty() || !exchanges.isEmpty()) {
             try (Channel janitor = Objects.requireNonNull(Janitor.CONNECTION.createChannel())) {
                 for (String queue : queues) {
@@ -186,14 +188,17 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
     }
 
     private Channel elsewhere() throws IOException {
-        if (elsewhere == null || !elsewhere.isOpen()) {
-            try {
-                elsewhere = connect().createChannel();
-            } catch (TimeoutException e) {
-                throw new IOException(e);
+        while (elsewhere.size() < TestedBroker.NODES - 1) {
+            ConnectionFactory next = factory();
+            if (next.getPort() != channel().getConnection().getPort()) {
+                try {
+                    elsewhere.add(connect(next));
+                } catch (TimeoutException e) {
+                    throw new IOException(e);
+                }
             }
         }
-        return elsewhere;
+        return Objects.requireNonNull(elsewhere.get(turn++ % elsewhere.size()).createChannel());
     }
 
     /** A queue that every connection may use. In a cluster, its home is another node than the first connection's. */

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class TestedBroker {
     private static final boolean IS_RABBITMQ =
             System.getProperty("broker.uri") != null || System.getProperty("management.uri") != null;
-    private static final int NODES = Integer.getInteger("broker.nodes", 1);
+    static final int NODES = Integer.getInteger("broker.nodes", 1);
 
     /** Stopped with the process. */
     private static final class Cluster {

@@ -1,0 +1,37 @@
+package io.jumpmq.app;
+
+import static org.assertj.core.api.Assertions.fail;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+
+/** Which of other people's clients this machine has. With {@code -Dclients.required=true} one that is missing is a failure. */
+final class Installed {
+    private static final long PATIENCE_SECONDS = 90;
+
+    private Installed() {}
+
+    static String python() {
+        return Files.isExecutable(Path.of("/usr/bin/python3")) ? "/usr/bin/python3" : "python3";
+    }
+
+    /** Whether a command ends well that tries it. */
+    static boolean has(String what, String... probe) throws InterruptedException {
+        boolean there;
+        try {
+            Process process = new ProcessBuilder(probe)
+                    .redirectErrorStream(true)
+                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            there = process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS) && process.exitValue() == 0;
+        } catch (IOException e) {
+            there = false;
+        }
+        if (!there && Boolean.getBoolean("clients.required")) {
+            fail("install " + what);
+        }
+        return there;
+    }
+}
