@@ -1,34 +1,60 @@
 #!/bin/sh
-# An operator's day with three nodes: a ring over all of them under load, another weight, a node that dies and comes back, a rolling
-# restart, a node that is replaced. Tells what moved, and fails if a message is lost.
+# An operator's day with three nodes under load: a ring over all of them, another weight, a node that dies and comes back, a rolling
+# upgrade, a node that is replaced. Tells what moved, and fails if fewer messages are there than were confirmed.
 . "$(dirname "$0")/nodes.sh"
 
-messages=${MESSAGES:-2000}
+rate=${RATE:-200}
 expected=0
 
 say() {
     printf '\n== %s\n' "$1"
 }
 
-# Confirmed and persistent, with a key for each message.
-publish() {
-    "$jumpmq" perf -h "amqp://guest:guest@127.0.0.1:$((base + 10 * $1))" -p -e orders -K -x 1 -y 0 -c 100 \
-        -f persistent,mandatory -C "$messages" | grep '^total'
-    expected=$((expected + messages))
+# load NUMBER…: publishes through these nodes from now on: confirmed and persistent, with a key for each message.
+load() {
+    for through; do
+        "$jumpmq" perf -h "amqp://guest:guest@127.0.0.1:$((base + 10 * through))" -p -e orders -K -x 1 -y 0 -c 100 \
+            -f persistent -r "$rate" >"$folder/load$through.log" 2>&1 &
+        echo $! >"$folder/load$through.pid"
+    done
+    for through; do
+        until grep -qs 'confirmed: [1-9]' "$folder/load$through.log"; do
+            kill -0 "$(cat "$folder/load$through.pid")" 2>/dev/null || {
+                cat "$folder/load$through.log" >&2
+                exit 1
+            }
+            sleep 0.2
+        done
+    done
 }
 
-# messages [NODE]: how many there are, or at home there.
+# unload NUMBER…: ends the load through these nodes, unless it has ended with its node, and notes what was confirmed.
+unload() {
+    for through; do
+        pid=$(cat "$folder/load$through.pid")
+        kill "$pid" 2>/dev/null || true
+        wait "$pid" 2>/dev/null || true
+        total=$(grep '^total' "$folder/load$through.log")
+        rm "$folder/load$through.pid" "$folder/load$through.log"
+        echo "Through n$through: confirmed ${total#*confirmed }"
+        expected=$((expected + $(echo "${total#*confirmed }" | tr -d , | cut -d ' ' -f 1)))
+    done
+}
+
+# count [NODE]: how many there are, or at home there.
 count() {
     on 1 ctl -s list_queues name messages node | awk -v node="${1:-}" 'node == "" || $3 == node { sum += $2 } END { print sum + 0 }'
 }
 
+# There may be more: a message can arrive although its confirm does not.
 require_all() {
     found=$(count)
-    [ "$found" = "$expected" ] || {
+    [ "$found" -ge "$expected" ] || {
         echo "$found messages are there, and $expected were confirmed" >&2
         exit 1
     }
-    echo "All $expected confirmed messages are there."
+    echo "$found messages are there, of $expected that have to be."
+    expected=$found
 }
 
 say "Three nodes, and a ring of twelve queues: four are at home on each"
@@ -47,43 +73,53 @@ JSON
 done
 on 2 ring check orders
 
-say "Load through each node"
-for number in 1 2 3; do publish "$number"; done
-require_all
-
-say "Another weight: as few keys move as can be"
+say "Load through each node, and another weight: as few keys move as can be"
+load 1 2 3
 on 2 ring set orders q11=20 --yes
-publish 3
+unload 1 2 3
 require_all
 
 say "Node 3 dies; its queues are down, and nothing of theirs moves"
+load 1 2 3
 end 3 KILL
-on 1 ctl -s list_queues name state node | grep n3
+on 1 ctl -s list_queues name state node | grep 'down.n3'
 on 1 cluster status || true
 
 say "It comes back, with its messages"
 begin 3
 on 1 ctl -q -t 120 await_online_nodes 3
+unload 1 2 3
 require_all
 
-say "A rolling restart, as for an upgrade"
+say "A rolling upgrade: each node is drained, stopped and started"
+load 1 2 3
 for number in 1 2 3; do
+    on "$number" ctl -q -t 120 await_online_quorum_plus_one
+    on "$number" ctl drain
     end "$number"
+    unload "$number"
     begin "$number"
     on "$number" ctl -q -t 120 await_online_nodes 3
+    load "$number"
 done
+unload 1 2 3
 require_all
 on 1 ring check orders
 
 say "Node 3 is lost for good, and a fresh one takes its place"
 gone=$(count n3)
 end 3 KILL
-on 1 cluster status
+until on 1 cluster status >"$folder/status" && grep unreachable "$folder/status"; do sleep 0.2; done
 on 1 cluster forget n3 --yes
 expected=$((expected - gone))
 begin 4 --join 127.0.0.1:$((base + 13))
 on 1 ctl -q -t 120 await_online_nodes 3
-publish 4
+
+say "A queue of each of the others moves to the new node"
+load 1 2 4
+on 1 cluster move q11 n4
+on 1 cluster move q21 n4
+unload 1 2 4
 require_all
 on 4 ring check orders
 
