@@ -3,7 +3,6 @@ package io.jumpmq.app;
 import static io.jumpmq.app.Installed.python;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.amqp.Environment;
