@@ -3,7 +3,6 @@ package io.jumpmq.app;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -239,6 +238,7 @@ class ClusterIT {
 
     @Test
     void aLeaderWhoseFlushFailsEndsAndComesBack() throws Exception {
+        assumeTrue(Installed.has("strace", "strace", "-V"), "not installed: strace");
         bind(NODES.get(0), NODES.get(1));
         NodeProcess failing = leader();
         Process tracer = failFlushes(failing);
@@ -251,7 +251,7 @@ class ClusterIT {
         } finally {
             tracer.destroy();
         }
-        assumeTrue(tracer.exitValue() == 0, "strace may attach to a process");
+        assumeTrue(Installed.has("strace so that it may attach to a process", tracer.exitValue() == 0), "strace may not attach");
         assertThat(failing.awaitEnd()).as(failing.log()).isNotZero();
         assertThat(failing.log()).containsPattern("consensus/.*flushed");
         failing.start().awaitReady();
@@ -267,11 +267,7 @@ class ClusterIT {
         try (Stream<Path> files = Files.list(node.directory().resolve("consensus"))) {
             files.forEach(file -> command.addAll(List.of("-P", file.toString())));
         }
-        try {
-            return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
-        } catch (IOException e) {
-            return abort("strace is not installed");
-        }
+        return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
     }
 
     @Test

@@ -29,6 +29,11 @@ final class Installed {
         } catch (IOException e) {
             there = false;
         }
+        return has(what, there);
+    }
+
+    /** For what was tried in another way. */
+    static boolean has(String what, boolean there) {
         if (!there && Boolean.getBoolean("clients.required")) {
             fail("install " + what);
         }
