@@ -285,10 +285,7 @@ final class HomeLane implements LaneHandler {
             Report report = Numbers.REPORTS.read(in);
             long subject = in.readLong();
             switch (report) {
-                case HAVE -> {
-                    publishes.received(in.readLong(), in.readLong());
-                    publishes.have(subject, in.readLong());
-                }
+                case HAVE -> publishes.have(subject, in.readLong());
                 case OUTCOME -> publishes.settled(subject, Numbers.PUBLISH_OUTCOMES.read(in));
                 case CONGESTION -> link.onAlarm(new String(MessageReader.bytes(in), UTF_8));
                 case THROTTLE -> link.onThrottle(subject, in.readBoolean());
@@ -297,6 +294,15 @@ final class HomeLane implements LaneHandler {
                 default -> toConsumer(report, subject, in);
             }
         }
+    }
+
+    @Override
+    public boolean extended(int extension, ByteBuf content) {
+        if (extension != Numbers.RECEIVED) {
+            return false;
+        }
+        publishes.received(content.readLong(), content.readLong());
+        return true;
     }
 
     private void toConsumer(Report report, long number, ByteBuf in) {

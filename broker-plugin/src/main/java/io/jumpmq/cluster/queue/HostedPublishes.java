@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import io.netty.buffer.Unpooled;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.Broker;
@@ -133,15 +134,15 @@ final class HostedPublishes implements ConfirmWindow.Output {
     }
 
     private void tellHave() {
-        if (receivedBytes != toldReceivedBytes || takenBytes != toldTakenBytes || window.oldest() - 1 != toldSafe) {
-            toldReceivedBytes = receivedBytes;
+        if (takenBytes != toldTakenBytes || window.oldest() - 1 != toldSafe) {
             toldTakenBytes = takenBytes;
             toldSafe = window.oldest() - 1;
-            outbox.begin(Report.HAVE, toldSafe)
-                    .writeLong(receivedNumber)
-                    .writeLong(receivedBytes)
-                    .writeLong(takenBytes);
+            outbox.begin(Report.HAVE, toldSafe).writeLong(takenBytes);
             outbox.end();
+        }
+        if (receivedBytes != toldReceivedBytes) {
+            toldReceivedBytes = receivedBytes;
+            outbox.extend(Numbers.RECEIVED, Unpooled.copyLong(receivedNumber, receivedBytes));
         }
     }
 

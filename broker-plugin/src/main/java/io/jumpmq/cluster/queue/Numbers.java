@@ -13,6 +13,9 @@ import java.util.List;
  * @param values in the order of their numbers, from 0
  */
 record Numbers<E extends Enum<E>>(List<E> values) {
+    /** An extension from the home, for operators only: up to which number publishes have arrived, and how many bytes. */
+    static final int RECEIVED = 0;
+
     static final Numbers<Order> ORDERS = new Numbers<>(List.of(
             Order.PUBLISH,
             Order.SETTLE,

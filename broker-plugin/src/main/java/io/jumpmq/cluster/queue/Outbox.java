@@ -39,6 +39,9 @@ final class Outbox {
     private boolean isClosed;
     private long batches;
 
+    /** A batch is much like those before it, and to have it grow copies it. */
+    private int expectedBytes;
+
     /**
      * One whose records wait until there is a {@linkplain #open lane}.
      *
@@ -79,7 +82,7 @@ final class Outbox {
         }
         ByteBuf buffer = batch;
         if (buffer == null) {
-            buffer = PooledByteBufAllocator.DEFAULT.buffer(FIRST_BYTES);
+            buffer = PooledByteBufAllocator.DEFAULT.buffer(expectedBytes + FIRST_BYTES);
             buffer.writeZero(PART_BYTES + HEADER_BYTES);
             batch = buffer;
         }
@@ -115,6 +118,15 @@ final class Outbox {
         end();
     }
 
+    /** Sends what {@linkplain Lane#extend not every version knows}, ahead of the records that wait. */
+    void extend(int extension, ByteBuf content) {
+        if (lane == null) {
+            content.release();
+        } else {
+            lane.extend(extension, content);
+        }
+    }
+
     /** Something is to be written when the turn ends. */
     void wake() {
         if (!isDue) {
@@ -136,6 +148,7 @@ final class Outbox {
             return;
         }
         batch = null;
+        expectedBytes = Math.min(BATCH_BYTES, Math.max(buffer.readableBytes(), expectedBytes / 2));
         buffer.setLong(PART_BYTES, ++batches);
         buffer.setLong(PART_BYTES + Long.BYTES, to.peer().number());
         waiting.add(buffer);

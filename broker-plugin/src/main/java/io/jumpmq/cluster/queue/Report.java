@@ -4,7 +4,7 @@ package io.jumpmq.cluster.queue;
  * What a home tells another node, each with the number of what it is about: a consumer, a question, a publish.
  */
 enum Report {
-    /** Publishes up to a number have been received, and those up to another are safe: the queues have them, on the disk if they have to be. */
+    /** So many bytes are taken over, and publishes up to a number are safe: the queues have them, on the disk if they have to be. */
     HAVE,
     /** One beyond those is safe, or one is refused. */
     OUTCOME,

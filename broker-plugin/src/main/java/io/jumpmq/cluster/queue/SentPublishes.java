@@ -100,13 +100,13 @@ final class SentPublishes {
 
     /** All up to a number have arrived, and so many bytes. */
     void received(long number, long bytes) {
-        receivedNumber = number;
-        receivedBytes = bytes;
+        receivedNumber = Math.max(receivedNumber, number);
+        receivedBytes = Math.max(receivedBytes, bytes);
         Mark oldest = null;
-        while (!marks.isEmpty() && marks.getFirst().offset <= bytes) {
+        while (!marks.isEmpty() && marks.getFirst().offset <= receivedBytes) {
             oldest = marks.removeFirst();
         }
-        if (oldest != null && bytes < sentBytes) {
+        if (oldest != null && receivedBytes < sentBytes) {
             marks.addFirst(oldest);
         }
     }
@@ -126,6 +126,7 @@ final class SentPublishes {
      * @param taken how many bytes it has taken over
      */
     void have(long safe, long taken) {
+        received(safe, taken); // A home of an older version tells no more.
         open.takeUpTo(safe, accepted);
         takenBytes = taken;
         if (isFull && sentBytes - takenBytes <= WINDOW_BYTES / 2) {

@@ -35,6 +35,8 @@ class OutboxTest {
     private final Outbox outbox = new Outbox(loop, () -> {});
     private final Deque<ByteBuf> sent = new ArrayDeque<>();
 
+    private final ArrayDeque<ByteBuf> receipts = new ArrayDeque<>();
+
     OutboxTest() throws IOException {}
 
     /** A lane to some life of the receiver, which takes so many messages before it has to be asked again. */
@@ -66,7 +68,8 @@ class OutboxTest {
 
         @Override
         public void extend(int extension, ByteBuf content) {
-            throw new AssertionError("nothing here is an extension");
+            assertThat(extension).isEqualTo(Numbers.RECEIVED);
+            receipts.add(content);
         }
 
         @Override
@@ -148,10 +151,10 @@ class OutboxTest {
         });
     }
 
-    private record Have(long safe, long received, long receivedBytes, long takenBytes) {
+    private record Have(long safe, long takenBytes) {
         static Have read(ByteBuf in) {
             assertThat(Numbers.REPORTS.read(in)).isEqualTo(Report.HAVE);
-            return new Have(in.readLong(), in.readLong(), in.readLong(), in.readLong());
+            return new Have(in.readLong(), in.readLong());
         }
     }
 
@@ -167,14 +170,16 @@ class OutboxTest {
         });
         node.advance(100);
         Have congested = Have.read(answers.receive(sent.remove()));
-        long bytes = congested.receivedBytes();
+        ByteBuf receipt = receipts.remove();
+        assertThat(receipt.readLong()).isOne();
+        long bytes = receipt.readLong();
         assertThat(bytes).isPositive();
-        assertThat(congested).isEqualTo(new Have(1, 1, bytes, 0));
+        assertThat(congested).isEqualTo(new Have(1, 0));
         assertThat(sent).isEmpty();
 
         node.broker().memory().limit(Long.MAX_VALUE);
         node.advance(100);
-        assertThat(Have.read(answers.receive(sent.remove()))).isEqualTo(new Have(1, 1, bytes, bytes));
+        assertThat(Have.read(answers.receive(sent.remove()))).isEqualTo(new Have(1, bytes));
     }
 
     /** Its publisher has been told that nobody knows: if the next life took the message, it would be there twice. */
