@@ -266,11 +266,16 @@ final class CatalogReplica implements StateMachine {
         }
     }
 
-    /** Notes that a node is no member any more, as others have it from an entry that will not come here. */
-    void remove(NodeId member) {
+    /**
+     * Notes that this node is no member any more, as others have it from an entry that may never come here. That is not in the log's
+     * order, so entries that do come would be decided otherwise than elsewhere: it follows no further.
+     */
+    void remove(NodeId self) {
         try {
-            record(List.of(new Change.MemberRemoved(member)));
+            record(List.of(new Change.MemberRemoved(self)));
             recorder.flush();
+            alarm = "it is no member of the cluster any more";
+            listener.stopped(alarm);
         } catch (IOException e) {
             stop("the store has failed: " + e.getMessage());
         }

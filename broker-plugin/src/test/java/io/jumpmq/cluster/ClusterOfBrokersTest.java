@@ -319,6 +319,9 @@ class ClusterOfBrokersTest {
         assertThat(third.cluster().forgotten()).isNotDone();
         heal();
         cluster.await("it knows", 10_000, () -> third.cluster().forgotten().isDone());
+        assertThat(((ClusterCatalogLog) third.cluster().log()).alarm())
+                .as("why it applies no entry that is still on its way")
+                .contains("no member");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster;
 
+import io.jumpmq.cluster.link.Links;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.Broker;
@@ -426,6 +427,14 @@ final class ClusterStory {
         forgetLost();
         cluster.await("all are the same", 60_000, this::haveConverged);
         cluster.run(2_000); // So that rings are compared.
+        // What a node has last heard over a link that is half open stands until that is found silent.
+        cluster.await("nobody knows of an alarm", 2 * Links.SILENCE_MILLIS, this::isFreeOfAlarms);
+    }
+
+    private boolean isFreeOfAlarms() {
+        return cluster.nodes().stream()
+                .flatMap(node -> node.cluster().members().stream())
+                .allMatch(member -> member.alarms().isEmpty());
     }
 
     private boolean haveConverged() {
@@ -437,9 +446,6 @@ final class ClusterStory {
     private void check() {
         assertThat(haveConverged()).isTrue();
         for (ClusteredNode node : cluster.nodes()) {
-            assertThat(node.cluster().members())
-                    .as("alarms")
-                    .allMatch(member -> member.alarms().isEmpty());
             Catalog catalog = node.broker().broker().catalog();
             inSequence.forEach((queue, isDone) -> {
                 if (lost == null || !isDone) { // What was at home on a lost node is gone.
