@@ -131,9 +131,14 @@ final class HomeLink {
 
     /** Whether publishers to a queue should pause for its consumers. */
     void onThrottle(long id, boolean on) {
-        RemoteQueue queue = on ? throttled.computeIfAbsent(id, home::queue) : throttled.remove(id);
-        if (queue != null) {
-            queue.throttle(on ? 1 : -1);
+        RemoteQueue queue = on ? home.queue(id) : throttled.remove(id);
+        if (queue == null) {
+            return;
+        }
+        if (!on) {
+            queue.throttle(-1);
+        } else if (throttled.putIfAbsent(id, queue) == null) {
+            queue.throttle(1);
         }
     }
 
