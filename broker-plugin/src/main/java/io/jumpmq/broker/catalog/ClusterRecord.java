@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,11 +120,22 @@ public final class ClusterRecord {
         if (put.equals(members.get(member.id()))) {
             return List.of();
         }
-        int known = members.values().stream()
-                .filter(one -> !one.member().id().equals(member.id()))
-                .mapToInt(Change.MemberPut::catalogVersion)
-                .reduce(command.catalogVersion(), Math::min);
-        return known > version ? List.of(put, new Change.CatalogVersionRaised(known)) : List.of(put);
+        return raising(put, versionsWithout(member.id()).reduce(command.catalogVersion(), Math::min));
+    }
+
+    List<Change> forget(NodeId node) {
+        return raising(new Change.MemberRemoved(node), versionsWithout(node).min().orElse(version));
+    }
+
+    private IntStream versionsWithout(NodeId node) {
+        return members.values().stream()
+                .filter(one -> !one.member().id().equals(node))
+                .mapToInt(Change.MemberPut::catalogVersion);
+    }
+
+    /** A change of members, after which all of them know the rules of version {@code known}. */
+    private List<Change> raising(Change change, int known) {
+        return known > version ? List.of(change, new Change.CatalogVersionRaised(known)) : List.of(change);
     }
 
     void requireFounded() {

@@ -140,7 +140,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
         }
         List<Change> changes = removal.changes();
         changes.addAll(staying);
-        changes.add(new Change.MemberRemoved(command.node()));
+        changes.addAll(catalog.cluster().forget(command.node()));
         return changes;
     }
 

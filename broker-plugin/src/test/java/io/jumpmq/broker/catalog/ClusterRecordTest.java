@@ -124,4 +124,11 @@ class ClusterRecordTest {
         assertThat(other.cluster().isDecided(TWO, 4)).isTrue();
         assertThat(other.cluster().members()).hasSize(2);
     }
+
+    @Test
+    void newRulesCountWhenTheLastOldMemberIsForgotten() {
+        assertThat(catalog.cluster().version()).isEqualTo(1);
+        perform(new Command.ForgetMember(TWO.node()));
+        assertThat(catalog.cluster().version()).isEqualTo(ClusterRecord.CATALOG_VERSION);
+    }
 }
