@@ -243,10 +243,15 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
             return "this node does not follow the cluster's log any more: " + alarm();
         } else if (catalog().cluster().member(self.node()) == null) {
             return "this node is no member of the cluster, or not yet";
-        } else if (leader() == null && loop.nowMillis() - leaderSeenMillis > ELECTION_MILLIS) {
+        } else if (isWithoutLeader()) {
             return whyWithoutLeader();
         }
         return requests.isFull() ? "too many changes wait to be agreed on" : null;
+    }
+
+    /** For longer than an election takes. */
+    boolean isWithoutLeader() {
+        return leader() == null && loop.nowMillis() - leaderSeenMillis > ELECTION_MILLIS;
     }
 
     /** The others may have a leader whom this node alone does not reach. */
@@ -393,7 +398,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
         loop.scheduleTick(this::tick, TICK_MILLIS);
         long now = loop.nowMillis();
-        boolean isWithoutLeader = leader() == null && now - leaderSeenMillis > ELECTION_MILLIS;
+        boolean isWithoutLeader = isWithoutLeader();
         if (isWithoutLeader && !wasWithoutLeader) { // From then on, whoever asks is answered at once.
             requests.succeed(this::changesNothing);
             requests.refuse(new Outcome.NoQuorum(whyWithoutLeader()));

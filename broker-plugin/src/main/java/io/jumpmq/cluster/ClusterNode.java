@@ -2,8 +2,8 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Load;
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
@@ -17,6 +17,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.persistence.RaftStore;
 import io.microraft.persistence.RestoredRaftState;
@@ -80,7 +81,7 @@ public final class ClusterNode implements Cluster {
     private final List<Awaiting> awaiting = new ArrayList<>();
 
     /** Who wants to be told when this node has come so far. */
-    private final Map<NodeId, Long> watchers = new HashMap<>();
+    private final Set<Watcher> watchers = new LinkedHashSet<>();
 
     private final CompletableFuture<Void> forgotten = new CompletableFuture<>();
 
@@ -89,6 +90,7 @@ public final class ClusterNode implements Cluster {
 
     private volatile List<MemberState> states = List.of();
     private volatile boolean hasQuorum;
+    private volatile boolean isInMinority;
     private volatile long appliedIndex;
     private @Nullable Broker broker;
     private Peers.@Nullable Position told;
@@ -97,6 +99,8 @@ public final class ClusterNode implements Cluster {
     private boolean stopped;
 
     private record Heard(Incarnation incarnation, Peers.Position position) {}
+
+    private record Watcher(NodeId node, long index) {}
 
     private record Awaiting(long index, CompletableFuture<List<String>> behind) {}
 
@@ -126,6 +130,7 @@ public final class ClusterNode implements Cluster {
     /** Has limits and alarms count over all nodes, as far as this broker is concerned. */
     public void share(Broker sharing) {
         broker = sharing;
+        introductions.recovered();
     }
 
     /** Goes on as the member that the node was, or had begun to be: the others know it, and call. */
@@ -151,6 +156,11 @@ public final class ClusterNode implements Cluster {
                 .thenAccept(founder -> loop.submit(
                         (NodeId first) -> begin(machine -> Engine.joining(engineParts(machine, store), self, first)),
                         founder));
+    }
+
+    /** Asks whether the node at an address belongs to a cluster; fails when it does not say. */
+    public CompletableFuture<Boolean> hasCluster(String host, int port) {
+        return introductions.hasCluster(host, port);
     }
 
     /** Asks who the others are, for a node that goes on with joining and whose catalog cannot tell yet. */
@@ -249,7 +259,9 @@ public final class ClusterNode implements Cluster {
 
         @Override
         public void awaits(NodeId node, long index) {
-            watchers.merge(node, index, Math::max);
+            if (log.alarm().isEmpty()) { // Else it will never come so far.
+                watchers.add(new Watcher(node, index));
+            }
             applied(log.appliedIndex());
         }
 
@@ -276,10 +288,10 @@ public final class ClusterNode implements Cluster {
     private void applied(long index) {
         appliedIndex = index;
         if (!watchers.isEmpty()) {
-            watchers.entrySet().removeIf(watcher -> {
-                boolean isThere = index >= watcher.getValue();
+            watchers.removeIf(watcher -> {
+                boolean isThere = index >= watcher.index;
                 if (isThere) {
-                    peers.send(watcher.getKey(), position());
+                    peers.send(watcher.node, position());
                 }
                 return isThere;
             });
@@ -418,6 +430,7 @@ public final class ClusterNode implements Cluster {
 
     private void describe(@Nullable NodeId leader, Collection<NodeId> voters, ClusterRecord cluster) {
         hasQuorum = log.whyNot() == null && leader != null;
+        isInMinority = log.isWithoutLeader() || !log.alarm().isEmpty();
         List<MemberState> all = new ArrayList<>();
         for (Member member : cluster.members()) {
             MemberState.Role role = member.id().equals(leader)
@@ -463,6 +476,11 @@ public final class ClusterNode implements Cluster {
     @Override
     public boolean hasQuorum() {
         return hasQuorum;
+    }
+
+    /** Whether this node has followed no leader for longer than an election takes. Any thread. */
+    public boolean isInMinority() {
+        return isInMinority;
     }
 
     @Override
@@ -515,6 +533,11 @@ public final class ClusterNode implements Cluster {
         } else if (members().size() == 1) {
             return CompletableFuture.failedFuture(new IllegalStateException(
                     "this node is the last one of its cluster: there is nobody whom it could leave it to"));
+        }
+        String needed = Voting.whyNeeded(self, members());
+        if (needed != null) {
+            return CompletableFuture.failedFuture(
+                    new AmqpException(ReplyCode.PRECONDITION_FAILED, "this node cannot leave: " + needed));
         }
         CompletableFuture<Void> left = propose(new Command.ForgetMember(self));
         leaving = left;

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class Introductions {
     private static final int ADMIT = 1;
     private static final int HAND_OVER = 2;
+    private static final int HAS_CLUSTER = 3;
 
     private static final int WELCOME = 1;
     private static final int REFUSED = 2;
@@ -41,6 +42,7 @@ final class Introductions {
     private final Function<NodeId, CompletableFuture<Void>> handOver;
     private final Map<NodeId, Member> introduced = new ConcurrentHashMap<>();
     private volatile @Nullable UUID cluster;
+    private boolean recovered;
 
     /** @param handOver has another node lead, if this one does; on the catalog's loop */
     Introductions(
@@ -63,6 +65,17 @@ final class Introductions {
 
     @Nullable Member member(NodeId node) {
         return introduced.get(node);
+    }
+
+    /** The catalog is back: until now, a member would have looked like a new node. */
+    void recovered() {
+        recovered = true;
+    }
+
+    CompletableFuture<Boolean> hasCluster(String host, int port) {
+        return questions
+                .ask(host, port, Questions.Subject.MEMBERSHIP, new byte[] {HAS_CLUSTER})
+                .thenApply(answer -> answered(answer).readBoolean());
     }
 
     /** Asks to be let in; completed with the founder of the cluster. */
@@ -131,6 +144,7 @@ final class Introductions {
                 admit(command, answer);
             }
             case HAND_OVER -> handOver(Voter.node(EngineCodec.readEndpoint(in)), answer);
+            case HAS_CLUSTER -> answer.complete(recovered ? membership() : refusal("the node is starting"));
             default -> throw new IllegalArgumentException("a question of an unknown kind");
         }
     }
@@ -147,6 +161,11 @@ final class Introductions {
             AmqpException failure = outcome.failure();
             answer.complete(failure == null ? welcome() : refusal(String.valueOf(failure.getMessage())));
         });
+    }
+
+    private byte[] membership() {
+        boolean hasCluster = log.engine() != null || log.catalog().cluster().founded() != null;
+        return new byte[] {WELCOME, (byte) (hasCluster ? 1 : 0)};
     }
 
     private byte[] welcome() {

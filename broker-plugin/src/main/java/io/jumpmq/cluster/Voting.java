@@ -1,6 +1,7 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import io.microraft.MembershipChangeMode;
 import java.util.Collection;
@@ -57,6 +58,24 @@ final class Voting {
             }
         }
         return null;
+    }
+
+    /** Why the others would have no majority without this node; null: they would have one. */
+    static @Nullable String whyNeeded(NodeId node, List<MemberState> members) {
+        List<MemberState> voters = members.stream()
+                .filter(state -> state.role() != MemberState.Role.LEARNER)
+                .filter(state -> !state.member().id().equals(node))
+                .toList();
+        if (voters.isEmpty()) {
+            return "no other node has a vote. Have the others leave instead, or let nodes join until three have one";
+        }
+        List<String> down = voters.stream()
+                .filter(state -> !state.isReachable())
+                .map(state -> state.member().name())
+                .toList();
+        return 2 * down.size() < voters.size()
+                ? null
+                : "the others would have no majority. First start or forget " + String.join(", ", down);
     }
 
     private static List<NodeId> inOrder(Collection<NodeId> nodes) {

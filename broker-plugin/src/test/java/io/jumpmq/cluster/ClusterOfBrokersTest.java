@@ -345,4 +345,26 @@ class ClusterOfBrokersTest {
         await(asked.cluster().transferLeadership(next.cluster().self()));
         cluster.await("he does", 1_000, () -> cluster.leader() == next);
     }
+
+    @Test
+    void nobodyLeavesWhomTheMajorityNeeds() {
+        third.crash();
+        cluster.run(8_000);
+        assertThatThrownBy(() -> await(second.cluster().forget(second.cluster().self())))
+                .hasMessageContaining("the others would have no majority");
+        await(declare(first, "q", FieldTable.EMPTY));
+    }
+
+    @Test
+    void anElectionMakesNoMinority() {
+        assertThat(cluster.leader()).isSameAs(first);
+        cluster.run(1_000);
+        first.crash();
+        for (int i = 0; i < 100; i++) {
+            cluster.run(100);
+            assertThat(List.of(second, third)).noneMatch(node -> node.cluster().isInMinority());
+        }
+        second.crash();
+        cluster.await("one of three is one", 15_000, () -> third.cluster().isInMinority());
+    }
 }
