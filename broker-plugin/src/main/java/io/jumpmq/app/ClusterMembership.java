@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -149,16 +150,18 @@ final class ClusterMembership implements AutoCloseable {
             }
             report.at("waits for other nodes of its cluster");
             release(broker, isKnown ? PATIENCE_MILLIS : Long.MAX_VALUE);
-        } else if (settings.founds() && !isLetIn(opened.store())) {
+        } else if (settings.founds() && !othersHaveCluster(report)) {
             found(opened.store());
             release(broker, Long.MAX_VALUE);
             if (!broker.catalog().globalParameters().containsKey(Node.CLUSTER_NAME)) {
                 broker.administer(List.of(Node.nameCluster(self.name()))).join();
             }
         } else {
-            if (!settings.founds()) {
-                askOneAfterTheOther((host, port) -> node.join(host, port, opened.store()), report);
+            if (Holdings.of(self.id(), broker.catalog()).hasData()) {
+                throw new IllegalArgumentException("the other nodes have a cluster already, and this one has data of"
+                        + " its own, which it would lose by joining: give it an empty --data-dir");
             }
+            askOneAfterTheOther((host, port) -> node.join(host, port, opened.store()), report);
             report.at("follows the cluster's log");
             release(broker, Long.MAX_VALUE);
         }
@@ -166,7 +169,7 @@ final class ClusterMembership implements AutoCloseable {
 
     /** Whoever has forgotten --join once would believe that the node is where it says now. */
     private void tellIfAlone() {
-        if (!settings.founds() && node.members().size() == 1) {
+        if (!settings.founds() && !settings.contacts().isEmpty() && node.members().size() == 1) {
             LOG.warn(
                     "This node is a cluster of its own, and stays so: {} is not asked to let it in. 'jumpmq cluster join HOST:PORT --discard'"
                             + " gives up what it has and joins another cluster",
@@ -190,14 +193,15 @@ final class ClusterMembership implements AutoCloseable {
         links.isCopy().thenRun(() -> listener.accept(ExcludedException.copy()));
     }
 
-    /** Tells whether changes can be agreed on, now and whenever that is no longer so. */
+    /** Tells whether this node is with the majority, now and whenever that changes. An election does not change it. */
     void watchQuorum(Consumer<Boolean> watcher) {
-        watcher.accept(node.hasQuorum());
-        catalogLoop.submit((Consumer<Boolean> told) -> watch(told, node.hasQuorum()), watcher);
+        boolean now = !node.isInMinority();
+        watcher.accept(now);
+        catalogLoop.submit((Consumer<Boolean> told) -> watch(told, now), watcher);
     }
 
     private void watch(Consumer<Boolean> watcher, boolean before) {
-        boolean now = node.hasQuorum();
+        boolean now = !node.isInMinority();
         if (now != before) {
             watcher.accept(now);
         }
@@ -216,17 +220,29 @@ final class ClusterMembership implements AutoCloseable {
         });
     }
 
-    /** Whether others have a cluster already: the one that is to found it may have lost its disk. */
-    private boolean isLetIn(DiskRaftStore raft) {
-        for (InetSocketAddress contact : settings.contacts()) {
-            try {
-                node.join(contact.getHostString(), contact.getPort(), raft).join();
-                return true;
-            } catch (CompletionException e) {
-                LOG.info("{} knows no cluster yet: {}", contact, reason(e));
+    /**
+     * The node that is to found the cluster may have lost its disk. Silence proves nothing, so this asks until one node has a cluster, or
+     * a majority of all, this one included, has none.
+     */
+    private boolean othersHaveCluster(StartReport report) throws IOException {
+        while (true) {
+            List<String> silent = new ArrayList<>();
+            for (InetSocketAddress contact : settings.contacts()) {
+                requireWanted();
+                try {
+                    if (node.hasCluster(contact.getHostString(), contact.getPort()).join()) {
+                        return true;
+                    }
+                } catch (CompletionException e) {
+                    silent.add(contact.getHostString() + ":" + contact.getPort() + ": " + reason(e));
+                }
             }
+            if (2 * silent.size() <= settings.contacts().size()) {
+                return false;
+            }
+            report.at("waits for a majority of the nodes before it founds a cluster (" + String.join("; ", silent) + ")");
+            pause();
         }
-        return false;
     }
 
     private interface Question {

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * @param host under which name they find it
  * @param secret what all of them know; null: certificates alone prove who belongs to it
  * @param tls the files that links use TLS with; null: they are plain
- * @param contacts nodes to ask when it is new; empty: it is the first
+ * @param contacts nodes to ask when it is new; empty: it is the first, or their name is unknown
  * @param founds whether it founds the cluster when none of them knows one
  * @param pausesInMinority whether clients are turned away while too few nodes are reached
  * @param awaitsAll whether changes are answered when all live nodes have made them, unless somebody wants it otherwise
@@ -230,8 +230,8 @@ record ClusterSettings(
                             .toList(),
                     isOurs(all.get(0), listen));
         } catch (UnknownHostException e) {
-            throw new IllegalArgumentException(
-                    ClusterOptions.DNS_NAME.key() + " = " + name + ": there is no such name, or not yet", e);
+            LOG.warn("{} = {}: there is no such name, or not yet", ClusterOptions.DNS_NAME.key(), name);
+            return new Seeds(List.of(), false); // A member knows the others without it.
         }
     }
 

@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -63,6 +65,7 @@ public final class JumpMq implements AutoCloseable {
 
     private static final String VHOST = "/";
     private static final String GUEST = "guest";
+    private static final int CONNECT_MILLIS = 3_000;
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
     private final Builder settings;
@@ -76,6 +79,9 @@ public final class JumpMq implements AutoCloseable {
 
     private @Nullable HttpServers servers;
     private volatile @Nullable RunningBroker broker;
+
+    /** What the broker had when an operator last stopped it. */
+    private @Nullable Holdings heldWhenStopped;
     private boolean closed;
 
     private JumpMq(Builder settings) throws IOException {
@@ -483,12 +489,12 @@ public final class JumpMq implements AutoCloseable {
         }
 
         @Override
-        public void joinCluster(String contact) throws IOException {
-            join(contact);
+        public void joinCluster(String contact, boolean discard) throws IOException {
+            join(contact, discard);
         }
     }
 
-    private synchronized void join(String contact) throws IOException {
+    private synchronized void join(String contact, boolean discard) throws IOException {
         ClusterSettings cluster = settings.cluster;
         Path directory = settings.dataDirectory;
         if (cluster == null || directory == null) {
@@ -497,15 +503,30 @@ public final class JumpMq implements AutoCloseable {
         }
         ClusterSettings joining = cluster.joining(contact);
         RunningBroker running = broker;
-        if (running != null && running.node().cluster().members().size() > 1) {
-            throw new IllegalArgumentException(
-                    "this node belongs to a cluster of several nodes: 'jumpmq cluster leave' takes it out");
-        }
+        Holdings holdings = running == null ? Objects.requireNonNull(heldWhenStopped, "stopped") : holdings(running);
+        holdings.requireDispensable(discard);
+        joining.contacts().forEach(JumpMq::requireListening);
         pause();
         LOG.warn("All that {} holds is deleted, as an operator wants: the node joins {}", directory, contact);
         DiskStore.delete(directory);
         settings.cluster = joining;
         resume();
+    }
+
+    private static Holdings holdings(RunningBroker running) {
+        return Holdings.of(running.node().cluster().self(), running.node().broker().catalog());
+    }
+
+    /** A mistyped address must not cost a node its data. */
+    private static void requireListening(InetSocketAddress contact) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(contact.getHostString(), contact.getPort()), CONNECT_MILLIS);
+        } catch (IOException e) {
+            throw new IllegalArgumentException(
+                    "nobody answers at " + contact.getHostString() + ":" + contact.getPort()
+                            + ", and nothing was changed: name the cluster port of a node that runs",
+                    e);
+        }
     }
 
     /** Stops the broker in order; the HTTP servers go on, and know who may start it again. */
@@ -516,6 +537,7 @@ public final class JumpMq implements AutoCloseable {
             return;
         }
         LOG.info("The broker stops, as an operator wants; the HTTP API can start it again");
+        heldWhenStopped = holdings(running);
         Node dormant = running.node().with(running.node().broker().dormant());
         servers.pause(dormant, settings.authenticator(dormant.broker(), guard));
         broker = null;

@@ -299,6 +299,10 @@ final class RunningBroker implements AutoCloseable {
                     settings.dataDirectory + " has data of its own, which a node that joins a cluster"
                             + " would lose: give it an empty --data-dir");
         }
+        if (isToJoin && settings.cluster.contacts().isEmpty()) {
+            throw new IllegalArgumentException("cluster_formation.dns.hostname has no addresses, so this new node finds"
+                    + " no cluster: correct the name, or start the node again when it has some");
+        }
         return isToJoin;
     }
 

@@ -44,8 +44,8 @@ public interface Control {
      * Gives up all that the node has, and starts it as a member of another node's cluster.
      *
      * @param contact HOST:PORT of that node, or a host whose cluster port is as ours
-     * @throws IllegalArgumentException when this node cannot belong to one
+     * @throws IllegalArgumentException when this node cannot join it, or has data and is not to {@code discard} them
      * @throws IOException when it did not start; it is stopped then
      */
-    void joinCluster(String contact) throws IOException;
+    void joinCluster(String contact, boolean discard) throws IOException;
 }

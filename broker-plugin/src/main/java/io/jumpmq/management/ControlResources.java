@@ -44,12 +44,8 @@ final class ControlResources {
     private Answer join(Call call) {
         Fields fields = call.json();
         String contact = fields.requiredText("contact");
-        if (!fields.truth("discard", false)) {
-            throw HttpError.badRequest(
-                    "a node that joins a cluster loses all queues, messages and users that it has: 'discard' has to be true if it may"
-                            + " ('jumpmq cluster join HOST:PORT --discard')");
-        }
-        return asked(() -> started(() -> control.joinCluster(contact)));
+        boolean discard = fields.truth("discard", false);
+        return asked(() -> started(() -> control.joinCluster(contact, discard)));
     }
 
     private interface Start {

@@ -47,7 +47,7 @@ public final class EmbeddedCluster {
     }
 
     /** Where the others find a node. */
-    private static String address(JumpMq node) throws IOException {
+    static String address(JumpMq node) throws IOException {
         URLConnection api = URI.create("http://127.0.0.1:" + node.managementPort() + "/api/cluster")
                 .toURL()
                 .openConnection();

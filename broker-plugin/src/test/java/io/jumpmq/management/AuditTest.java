@@ -307,6 +307,6 @@ class AuditTest {
         public void start() {}
 
         @Override
-        public void joinCluster(String contact) {}
+        public void joinCluster(String contact, boolean discard) {}
     }
 }

@@ -101,14 +101,14 @@ final class ClusterVerbs {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** As rabbitmqctl's, this gives up what the node has: there, reset has to come before. */
+    /** Only an empty node joins so: 'jumpmq cluster join --discard' gives up data. */
     private static void join(CtlCommand ctl, List<String> arguments) {
         String other = arguments.get(0);
         ctl.banner("Clustering node " + ctl.client().base() + " with " + other);
         ctl.client()
                 .post(
                         ManagementClient.path("cluster", "join"),
-                        Map.of("contact", other.substring(other.indexOf('@') + 1), "discard", true));
+                        Map.of("contact", other.substring(other.indexOf('@') + 1)));
     }
 
     private static void forget(CtlCommand ctl, List<String> arguments) {

@@ -1,0 +1,41 @@
+package io.jumpmq.app;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.node.NodeId;
+
+/**
+ * What a node would give up by joining a cluster.
+ *
+ * @param hasData more than the one user and the one empty virtual host that a new node has
+ * @param hasPeers other nodes count on it as a member
+ */
+record Holdings(boolean hasData, boolean hasPeers) {
+    static Holdings of(NodeId self, Catalog catalog) {
+        ClusterRecord cluster = catalog.cluster();
+        return new Holdings(
+                catalog.users().size() > 1
+                        || catalog.vhosts().size() > 1
+                        || catalog.vhosts().stream().anyMatch(Holdings::isUsed),
+                cluster.member(self) != null && cluster.members().size() > 1);
+    }
+
+    private static boolean isUsed(VirtualHost vhost) {
+        return !vhost.queues().isEmpty()
+                || !vhost.policies().isEmpty()
+                || vhost.exchanges().stream()
+                        .anyMatch(exchange -> !exchange.name().isEmpty() && !exchange.name().startsWith("amq."));
+    }
+
+    /** Throws {@link IllegalArgumentException} unless this may be given up. */
+    void requireDispensable(boolean discard) {
+        if (hasPeers) {
+            throw new IllegalArgumentException(
+                    "this node belongs to a cluster of several nodes: 'jumpmq cluster leave' takes it out");
+        } else if (hasData && !discard) {
+            throw new IllegalArgumentException("this node has data of its own, which it would lose by joining:"
+                    + " 'jumpmq cluster join HOST:PORT --discard' gives up its queues, messages and users");
+        }
+    }
+}
