@@ -112,6 +112,14 @@ final class CatalogReplica implements StateMachine {
         listener.stopped(why);
     }
 
+    /** What has diverged in an earlier life must neither apply more nor lead: healthy nodes would stop at its digests. */
+    void stopIfDiverged() {
+        Change.Diverged diverged = machine.catalog().cluster().diverged();
+        if (diverged != null) {
+            stop(diverged.reason());
+        }
+    }
+
     /** Others have agreed on something else than this node has applied. */
     void contradicted(long index) {
         if (alarm.isEmpty()) {
@@ -142,9 +150,11 @@ final class CatalogReplica implements StateMachine {
     private void apply(long index, Entry entry) throws IOException {
         Entry.RingDigest known = entry.known();
         if (known != null && !rings.agree(known.index(), known.digest())) {
+            record(List.of(new Change.Diverged("its rings were others than the leader's at entry " + known.index()
+                    + " of the log: delete its data directory, and have it join again")));
             restoreRings();
-            stop("its rings were others than the leader's at entry " + known.index()
-                    + " of the log: delete its data directory, and have it join again");
+            recorder.flush();
+            stopIfDiverged();
             return;
         }
         List<Request> requests = entry.requests().stream().map(Request::decode).toList();

@@ -113,6 +113,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
                 }));
         others = newOthers;
         replica = following;
+        following.stopIfDiverged();
         engine = newEngine.apply(following);
         leaderSeenMillis = loop.nowMillis();
         engine.start();

@@ -190,6 +190,7 @@ final class StoreRepair {
                 || change instanceof Change.MemberPut
                 || change instanceof Change.MemberRemoved
                 || change instanceof Change.CatalogVersionRaised
+                || change instanceof Change.Diverged
                 || change instanceof Change.LogApplied
                 || change instanceof Change.RequestDecided;
     }

@@ -223,7 +223,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void aNodeWhoseRingDiffersStopsAndRoutesByTheLastOneAgreedOn() {
+    void aNodeWhoseRingDiffersStopsAndRoutesByTheLastOneAgreedOn() throws IOException {
         await(bind(first, "q1", 10));
         cluster.run(2_000);
         RingState<RingMember> agreed = ring(third);
@@ -250,6 +250,14 @@ class ClusterOfBrokersTest {
                 .allMatch(member -> member.alarms().get(0).contains("its rings were others than the leader's"));
         assertThatThrownBy(() -> await(declare(third, "q", FieldTable.EMPTY)))
                 .hasMessageContaining("does not follow the cluster's log any more");
+
+        third.crash();
+        cluster.start(third);
+        cluster.run(5_000);
+        assertThat(ring(third).bucketCount()).isEqualTo(agreed.bucketCount());
+        assertThatThrownBy(() -> await(declare(third, "q", FieldTable.EMPTY)))
+                .as("a restart does not end the alarm")
+                .hasMessageContaining("its rings were others than the leader's");
     }
 
     private static RingState<RingMember> ring(ClusteredNode node) {

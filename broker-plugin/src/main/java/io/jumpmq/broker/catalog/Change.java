@@ -368,6 +368,14 @@ public sealed interface Change {
         }
     }
 
+    /** This node's catalog has parted from the cluster's: nothing of the log may be applied to it any more. */
+    record Diverged(String reason) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.diverged(this);
+        }
+    }
+
     /** The cluster's log is applied up to this index. */
     record LogApplied(long index) implements Shrinking {
         @Override
@@ -462,6 +470,8 @@ public sealed interface Change {
         R memberRemoved(MemberRemoved change);
 
         R catalogVersionRaised(CatalogVersionRaised change);
+
+        R diverged(Diverged change);
 
         R logApplied(LogApplied change);
 

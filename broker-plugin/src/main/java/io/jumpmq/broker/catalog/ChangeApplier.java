@@ -197,6 +197,12 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
+    public Boolean diverged(Change.Diverged diverged) {
+        catalog.cluster().diverge(diverged);
+        return false;
+    }
+
+    @Override
     public Boolean logApplied(Change.LogApplied applied) {
         catalog.cluster().applied(applied.index());
         return false;

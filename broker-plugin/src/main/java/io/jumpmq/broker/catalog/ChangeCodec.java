@@ -51,6 +51,7 @@ public final class ChangeCodec {
     private static final int LOG_APPLIED = 35;
     private static final int REQUEST_DECIDED = 36;
     private static final int QUEUE_PLACED = 37;
+    private static final int DIVERGED = 38;
 
     private ChangeCodec() {}
 
@@ -298,6 +299,11 @@ public final class ChangeCodec {
         }
 
         @Override
+        public ChangeWriter diverged(Change.Diverged diverged) {
+            return out.kind(DIVERGED).text(diverged.reason());
+        }
+
+        @Override
         public ChangeWriter logApplied(Change.LogApplied applied) {
             return out.kind(LOG_APPLIED).number(applied.index());
         }
@@ -406,6 +412,7 @@ public final class ChangeCodec {
             case MEMBER_PUT -> new Change.MemberPut(in.member(), (int) in.number());
             case MEMBER_REMOVED -> new Change.MemberRemoved(in.node());
             case CATALOG_VERSION_RAISED -> new Change.CatalogVersionRaised((int) in.number());
+            case DIVERGED -> new Change.Diverged(in.text());
             case LOG_APPLIED -> new Change.LogApplied(in.number());
             case REQUEST_DECIDED ->
                 new Change.RequestDecided(in.incarnation(), in.number(), in.number(), in.flag() ? in.refusal() : null);

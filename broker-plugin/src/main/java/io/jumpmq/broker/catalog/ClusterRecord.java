@@ -33,12 +33,18 @@ public final class ClusterRecord {
     private final Map<NodeId, Change.MemberPut> members = new ConcurrentHashMap<>();
     private final Map<Incarnation, RequestWindow> windows = new TreeMap<>(IN_ORDER);
     private volatile Change.@Nullable ClusterFounded founded;
+    private volatile Change.@Nullable Diverged diverged;
     private volatile int version = 1;
     private volatile long appliedIndex;
 
     /** How the cluster came to be; null: the node is on its own. */
     public Change.@Nullable ClusterFounded founded() {
         return founded;
+    }
+
+    /** How this node's catalog has parted from the cluster's; null: it has not. */
+    public Change.@Nullable Diverged diverged() {
+        return diverged;
     }
 
     /** All members, in no order. */
@@ -170,6 +176,10 @@ public final class ClusterRecord {
         version = newVersion;
     }
 
+    void diverge(Change.Diverged change) {
+        diverged = change;
+    }
+
     void applied(long index) {
         appliedIndex = index;
     }
@@ -196,6 +206,9 @@ public final class ClusterRecord {
                 .forEach(all::add);
         all.add(new Change.CatalogVersionRaised(version));
         windows.values().forEach(window -> all.addAll(window.all()));
+        if (diverged != null) {
+            all.add(diverged);
+        }
         all.add(new Change.LogApplied(appliedIndex));
         return all;
     }
