@@ -228,6 +228,12 @@ record Call(
      */
     List<Change> carryOut(Command... commands) {
         List<Change> changes = await(broker.administer(List.of(commands), user.name()));
+        awaitAllIfAsked();
+        return changes;
+    }
+
+    /** What {@link #carryOut} does about {@code await=all}, for changes that were made another way. */
+    void awaitAllIfAsked() {
         if (awaitsAll()) {
             List<String> behind = awaitAll();
             if (!behind.isEmpty()) {
@@ -238,7 +244,6 @@ record Call(
                                 + " not applied it yet");
             }
         }
-        return changes;
     }
 
     boolean awaitsAll() {

@@ -20,6 +20,7 @@ final class DefinitionResources {
                     synchronized (definitions) { // One in memory at a time.
                         definitions.load(call.json());
                     }
+                    call.awaitAllIfAsked();
                     return Answer.done();
                 })
                 .get("/definitions/{vhost}", call -> {
@@ -30,6 +31,7 @@ final class DefinitionResources {
                     synchronized (definitions) {
                         definitions.load(call.json(), call.visibleVhost());
                     }
+                    call.awaitAllIfAsked();
                     return Answer.done();
                 });
     }

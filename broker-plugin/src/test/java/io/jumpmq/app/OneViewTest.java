@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.cli.CommandLineRun;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -207,5 +208,18 @@ class OneViewTest {
             assertThat(closed.await(30, TimeUnit.SECONDS)).isTrue();
             assertThat(near.isOpen()).isTrue();
         }
+    }
+
+    private static String printed(String command) {
+        String line = command + " --uri http://127.0.0.1:" + NODES.get(0).managementPort();
+        return CommandLineRun.of(line.split(" ", -1)).out();
+    }
+
+    @Test
+    void commandsTellOfAllNodes() {
+        assertThat(printed("cluster forget n3")).contains("'there' in virtual host '/'").doesNotContain("'here'");
+        assertThat(printed("ctl forget_cluster_node n3")).contains("Queue 'there'");
+        assertThat(printed("ctl cluster_status")).containsPattern("n1: \\w+, applied index \\d+, incarnation \\d+");
+        assertThat(printed("ring check orders --format json")).contains("\"n1\"", "\"n2\"", "\"n3\"", "digest", "epoch");
     }
 }

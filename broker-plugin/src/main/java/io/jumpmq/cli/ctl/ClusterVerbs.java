@@ -67,6 +67,7 @@ final class ClusterVerbs {
             document.put("cluster_name", name);
             document.put("disk_nodes", names(nodes));
             document.put("running_nodes", names(running));
+            document.put("members", nodes.stream().map(node -> node.path("cluster")).toList());
             document.put("alarms", alarms);
             document.put("partitions", partitions);
             ctl.console().print(MAPPER.valueToTree(document) + "\n");
@@ -76,14 +77,22 @@ final class ClusterVerbs {
         ctl.console()
                 .print(ctl.line(
                         "Basics%n%nCluster name: %s%n%nDisk Nodes%n%n%s%n%nRunning Nodes%n%n%s%n%nVersions%n%n%s%n%n"
-                                + "Alarms%n%n%s%n%nNetwork Partitions%n%n%s%n%nListeners%n%n%s",
+                                + "Members%n%n%s%n%nAlarms%n%n%s%n%nNetwork Partitions%n%n%s%n%nListeners%n%n%s",
                         name,
                         String.join("\n", names(nodes)),
                         String.join("\n", names(running)),
                         versions(overview, running),
+                        nodes.stream().map(ClusterVerbs::member).collect(Collectors.joining("\n")),
                         alarms.isEmpty() ? "(none)" : String.join("\n", alarms),
                         partitions.isEmpty() ? "(none)" : partitions(partitions),
                         overview.listenerLinesOfAll()));
+    }
+
+    private static String member(JsonNode node) {
+        JsonNode member = node.path("cluster");
+        return node.path("name").asText() + ": " + member.path("role").asText()
+                + ", applied index " + member.path("applied_index").asText("?")
+                + ", incarnation " + member.path("incarnation").asText("?");
     }
 
     private static String versions(Overview overview, List<JsonNode> running) {
@@ -113,6 +122,10 @@ final class ClusterVerbs {
 
     private static void forget(CtlCommand ctl, List<String> arguments) {
         ctl.banner("Removing node " + arguments.get(0) + " from the cluster");
+        JsonNode belongings = ctl.client().get(ManagementClient.path("cluster", "nodes", arguments.get(0), "belongings"));
+        for (JsonNode queue : belongings.path("queues")) {
+            ctl.say("Queue '" + queue.path("name").asText() + "' in virtual host '" + queue.path("vhost").asText() + "' goes with it");
+        }
         ctl.client().delete(ManagementClient.path("cluster", "nodes", arguments.get(0)));
     }
 
