@@ -238,7 +238,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void aNodeWhoseRingDiffersStopsAndRoutesByTheLastOneAgreedOn() {
+    void aNodeWhoseRingDiffersStopsAndRoutesByTheLastOneAgreedOn() throws IOException {
         await(bind(first, "q1", 10));
         cluster.run(2_000);
         RingState<RingMember> agreed = ring(third);
@@ -266,6 +266,14 @@ class ClusterOfBrokersTest {
                 .allMatch(member -> member.alarms().get(0).contains("its rings were others than the leader's"));
         assertThatThrownBy(() -> await(declare(third, "q", FieldTable.EMPTY)))
                 .hasMessageContaining("does not follow the cluster's log any more");
+
+        third.crash();
+        cluster.start(third);
+        cluster.run(5_000);
+        assertThat(ring(third).bucketCount()).isEqualTo(agreed.bucketCount());
+        assertThatThrownBy(() -> await(declare(third, "q", FieldTable.EMPTY)))
+                .as("a restart does not end the alarm")
+                .hasMessageContaining("its rings were others than the leader's");
     }
 
     private static RingState<RingMember> ring(ClusteredNode node) {
@@ -363,5 +371,27 @@ class ClusterOfBrokersTest {
         ClusteredNode asked = leader == first ? next : first;
         await(asked.cluster().transferLeadership(next.cluster().self()));
         cluster.await("he does", 1_000, () -> cluster.leader() == next);
+    }
+
+    @Test
+    void nobodyLeavesWhomTheMajorityNeeds() {
+        third.crash();
+        cluster.run(8_000);
+        assertThatThrownBy(() -> await(second.cluster().forget(second.cluster().self())))
+                .hasMessageContaining("the others would have no majority");
+        await(declare(first, "q", FieldTable.EMPTY));
+    }
+
+    @Test
+    void anElectionMakesNoMinority() {
+        assertThat(cluster.leader()).isSameAs(first);
+        cluster.run(1_000);
+        first.crash();
+        for (int i = 0; i < 100; i++) {
+            cluster.run(100);
+            assertThat(List.of(second, third)).noneMatch(node -> node.cluster().isInMinority());
+        }
+        second.crash();
+        cluster.await("one of three is one", 15_000, () -> third.cluster().isInMinority());
     }
 }

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,12 +33,18 @@ public final class ClusterRecord {
     private final Map<NodeId, Change.MemberPut> members = new ConcurrentHashMap<>();
     private final Map<Incarnation, RequestWindow> windows = new TreeMap<>(IN_ORDER);
     private volatile Change.@Nullable ClusterFounded founded;
+    private volatile Change.@Nullable Diverged diverged;
     private volatile int version = 1;
     private volatile long appliedIndex;
 
     /** How the cluster came to be; null: the node is on its own. */
     public Change.@Nullable ClusterFounded founded() {
         return founded;
+    }
+
+    /** How this node's catalog has parted from the cluster's; null: it has not. */
+    public Change.@Nullable Diverged diverged() {
+        return diverged;
     }
 
     /** All members, in no order. */
@@ -119,11 +126,22 @@ public final class ClusterRecord {
         if (put.equals(members.get(member.id()))) {
             return List.of();
         }
-        int known = members.values().stream()
-                .filter(one -> !one.member().id().equals(member.id()))
-                .mapToInt(Change.MemberPut::catalogVersion)
-                .reduce(command.catalogVersion(), Math::min);
-        return known > version ? List.of(put, new Change.CatalogVersionRaised(known)) : List.of(put);
+        return raising(put, versionsWithout(member.id()).reduce(command.catalogVersion(), Math::min));
+    }
+
+    List<Change> forget(NodeId node) {
+        return raising(new Change.MemberRemoved(node), versionsWithout(node).min().orElse(version));
+    }
+
+    private IntStream versionsWithout(NodeId node) {
+        return members.values().stream()
+                .filter(one -> !one.member().id().equals(node))
+                .mapToInt(Change.MemberPut::catalogVersion);
+    }
+
+    /** A change of members, after which all of them know the rules of version {@code known}. */
+    private List<Change> raising(Change change, int known) {
+        return known > version ? List.of(change, new Change.CatalogVersionRaised(known)) : List.of(change);
     }
 
     void requireFounded() {
@@ -158,6 +176,10 @@ public final class ClusterRecord {
         version = newVersion;
     }
 
+    void diverge(Change.Diverged change) {
+        diverged = change;
+    }
+
     void applied(long index) {
         appliedIndex = index;
     }
@@ -184,6 +206,9 @@ public final class ClusterRecord {
                 .forEach(all::add);
         all.add(new Change.CatalogVersionRaised(version));
         windows.values().forEach(window -> all.addAll(window.all()));
+        if (diverged != null) {
+            all.add(diverged);
+        }
         all.add(new Change.LogApplied(appliedIndex));
         return all;
     }
