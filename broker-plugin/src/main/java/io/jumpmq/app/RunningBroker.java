@@ -124,6 +124,7 @@ final class RunningBroker implements AutoCloseable {
             CompletableFuture<Throwable> defect = new CompletableFuture<>();
             RunningBroker broker = recover(settings, plugins, listening, guard, defect, report);
             try {
+                broker.begin(defect, report);
                 broker.open(settings, wanted, report);
             } catch (IOException | RuntimeException | Error e) {
                 broker.close();
@@ -197,7 +198,13 @@ final class RunningBroker implements AutoCloseable {
                 running.pageOut();
             }
         });
-        ClusterMembership cluster = cluster(settings, loops, store);
+        ClusterMembership cluster;
+        try {
+            cluster = cluster(settings, loops, store);
+        } catch (IOException | RuntimeException | Error e) {
+            abandon(loops, store);
+            throw e;
+        }
         Broker broker = new Broker(
                 store == null ? Incarnation.ofNewNode() : store.incarnation(),
                 loops.loops(),
@@ -213,15 +220,8 @@ final class RunningBroker implements AutoCloseable {
         broker.spreadQueues(settings.cluster != null && settings.cluster.spreadsQueues());
         try {
             recover(settings, broker, store, report);
-            if (cluster != null) {
-                cluster.begin(broker, report);
-                cluster.whenExcluded(defect::complete);
-            }
         } catch (IOException | RuntimeException | Error e) {
-            loops.close();
-            if (store != null) {
-                store.abandon();
-            }
+            abandon(loops, store);
             throw e;
         }
         Member self = new Member(broker.incarnation().node(), settings.nodeName, "", -1, version());
@@ -234,6 +234,14 @@ final class RunningBroker implements AutoCloseable {
                 plugins.described(),
                 listening);
         return new RunningBroker(settings, loops, store, cluster, plugins, node, guard);
+    }
+
+    /** Only before the store has started: after that it has threads, and it takes {@link #close} to stop them. */
+    private static void abandon(EventLoops loops, @Nullable DiskStore store) {
+        loops.close();
+        if (store != null) {
+            store.abandon();
+        }
     }
 
     private static @Nullable ClusterMembership cluster(
@@ -349,9 +357,14 @@ final class RunningBroker implements AutoCloseable {
         }
     }
 
-    private static void begin(Broker broker) throws IOException {
+    private void begin(CompletableFuture<Throwable> defect, StartReport report) throws IOException {
+        if (cluster != null) {
+            cluster.begin(node.broker(), report);
+            cluster.whenExcluded(defect::complete);
+            return;
+        }
         try {
-            broker.releaseEarlierIncarnations().join();
+            node.broker().releaseEarlierIncarnations().join();
         } catch (CompletionException e) {
             throw new IOException("the start cannot be recorded: " + e.getMessage(), e);
         }
@@ -376,9 +389,6 @@ final class RunningBroker implements AutoCloseable {
 
     /** Imports what is to be there first, and lets clients in. */
     private void open(JumpMq.Builder settings, List<Listener> wanted, StartReport report) throws IOException {
-        if (cluster == null) {
-            begin(node.broker());
-        }
         if (!settings.definitions.isEmpty()) {
             report.at("imports definitions");
             settings.definitions.forEach(new Definitions(node)::load);
@@ -452,7 +462,7 @@ final class RunningBroker implements AutoCloseable {
         return FieldTable.of(properties);
     }
 
-    private static String version() {
+    static String version() {
         String version = RunningBroker.class.getPackage().getImplementationVersion();
         return version == null ? "development" : version;
     }
