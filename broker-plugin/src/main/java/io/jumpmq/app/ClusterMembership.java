@@ -20,7 +20,6 @@ import io.jumpmq.management.Node;
 import io.jumpmq.store.DiskRaftStore;
 import io.jumpmq.store.DiskStore;
 import io.jumpmq.transport.EventLoops;
-import io.jumpmq.transport.Tls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -36,7 +35,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,7 +87,7 @@ final class ClusterMembership implements AutoCloseable {
                 new LocalNode(incarnation, name, version, this::clusterId),
                 this::member,
                 settings.secret(),
-                settings.tls() == null ? null : tls(settings.tls()));
+                settings.tlsContext());
         int port = links.listen(settings.listen());
         self = new Member(incarnation.node(), name, settings.host(), port, version);
         node = new ClusterNode(new ClusterNode.Wiring(
@@ -101,11 +99,6 @@ final class ClusterMembership implements AutoCloseable {
                 store.catalogRecorder(),
                 new SecureRandom()));
         queues = new ClusterQueues(incarnation, loops.loops(), formats, links);
-    }
-
-    private static SSLContext tls(ClusterSettings.TlsFiles files) throws IOException {
-        return Tls.load(files.certificates(), files.key(), files.authorities(), true, true)
-                .context();
     }
 
     private @Nullable UUID clusterId() {

@@ -1,5 +1,8 @@
 package io.jumpmq.app;
 
+import java.io.IOException;
+import javax.net.ssl.SSLContext;
+import io.jumpmq.transport.Tls;
 import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.config.Address;
 import io.jumpmq.config.ClusterOptions;
@@ -160,6 +163,11 @@ record ClusterSettings(
                 .or(() -> settings.find(ClusterOptions.MASTER_LOCATOR))
                 .filter(locator -> !locator.equals("client-local"))
                 .isPresent();
+    }
+
+    /** Reads the files for TLS; null: links are plain. */
+    @Nullable SSLContext tlsContext() throws IOException {
+        return tls == null ? null : Tls.load(tls.certificates(), tls.key(), tls.authorities(), true, true).context();
     }
 
     /** The same for a node that joins the cluster of that one, whatever it was to do before. */

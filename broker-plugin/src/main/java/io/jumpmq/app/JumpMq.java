@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
@@ -28,7 +29,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -65,7 +65,6 @@ public final class JumpMq implements AutoCloseable {
 
     private static final String VHOST = "/";
     private static final String GUEST = "guest";
-    private static final int CONNECT_MILLIS = 3_000;
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
     private final Builder settings;
@@ -505,7 +504,10 @@ public final class JumpMq implements AutoCloseable {
         RunningBroker running = broker;
         Holdings holdings = running == null ? Objects.requireNonNull(heldWhenStopped, "stopped") : holdings(running);
         holdings.requireDispensable(discard);
-        joining.contacts().forEach(JumpMq::requireListening);
+        NodeId other = ContactProbe.authenticate(joining, settings.nodeName);
+        if (running != null && other.equals(running.node().cluster().self())) {
+            throw new IllegalArgumentException(contact + " is this node itself: name the cluster port of another one");
+        }
         pause();
         LOG.warn("All that {} holds is deleted, as an operator wants: the node joins {}", directory, contact);
         DiskStore.delete(directory);
@@ -515,18 +517,6 @@ public final class JumpMq implements AutoCloseable {
 
     private static Holdings holdings(RunningBroker running) {
         return Holdings.of(running.node().cluster().self(), running.node().broker().catalog());
-    }
-
-    /** A mistyped address must not cost a node its data. */
-    private static void requireListening(InetSocketAddress contact) {
-        try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(contact.getHostString(), contact.getPort()), CONNECT_MILLIS);
-        } catch (IOException e) {
-            throw new IllegalArgumentException(
-                    "nobody answers at " + contact.getHostString() + ":" + contact.getPort()
-                            + ", and nothing was changed: name the cluster port of a node that runs",
-                    e);
-        }
     }
 
     /** Stops the broker in order; the HTTP servers go on, and know who may start it again. */
