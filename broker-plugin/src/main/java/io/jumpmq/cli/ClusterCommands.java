@@ -191,6 +191,7 @@ final class ClusterCommands {
                                 : "NO CHANGES CAN BE AGREED ON from there; messages flow.\n")
                 .append('\n');
         rows.forEach(row -> text.append(line(row, rows)));
+        text.append(votingNote("\n", status));
         status.path("moves").forEach(move -> text.append(move(move)));
         alarms.forEach(alarm -> text.append("\n! ").append(alarm));
         return alarms.isEmpty() && status.path("moves").isEmpty()
@@ -238,6 +239,11 @@ final class ClusterCommands {
                     ring.path("vhost").asText(),
                     100 * ring.path("share").asDouble()));
         }
-        return text.toString();
+        return text.append(votingNote("Afterwards: ", all)).toString();
+    }
+
+    private static String votingNote(String prefix, JsonNode document) {
+        String note = document.path("voting_note").asText();
+        return note.isEmpty() ? "" : prefix + note + "\n";
     }
 }

@@ -1,7 +1,6 @@
 package io.jumpmq.cli;
 
 import io.jumpmq.ring.RingPlan;
-import io.jumpmq.ring.RingState;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -47,9 +46,13 @@ final class RingPreviewCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         WantedWeights wanted = WantedWeights.of(file, arguments, weights);
-        RingState<String> state = file == null ? broker.ring(wanted.exchange()).state() : RingFile.read(file);
-        RingPlan<String> plan = RingArguments.plan(state, wanted.weights());
-        console.print(RingReport.plan(file == null ? wanted.exchange() : file.toString(), plan, format));
+        if (file != null) {
+            console.print(RingReport.plan(file.toString(), RingArguments.plan(RingFile.read(file), wanted.weights()), format));
+            return JumpMqCommand.OK;
+        }
+        LiveRing ring = broker.ring(wanted.exchange());
+        RingPlan<String> plan = RingArguments.plan(ring.state(), wanted.weights());
+        console.print(RingReport.preview(ring.title(), plan, ring.nodes(), format));
         return JumpMqCommand.OK;
     }
 }

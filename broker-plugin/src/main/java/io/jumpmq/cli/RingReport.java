@@ -130,6 +130,17 @@ final class RingReport {
                 .toString();
     }
 
+    /** A plan, and what the ring that it starts from is on each node. */
+    static String preview(String title, RingPlan<String> plan, JsonNode nodes, Format format) {
+        if (format == Format.json) {
+            Map<String, Object> json = json(plan.change(), plan.commands());
+            nodes.properties().forEach(field -> json.put(field.getKey(), field.getValue()));
+            return Json.pretty(json);
+        }
+        String each = nodes(nodes);
+        return plan(title, plan) + (each.isEmpty() ? "" : "\nThe ring as it is now\n" + each);
+    }
+
     static String difference(RingChange<String> change) {
         RingState<String> before = change.before();
         RingState<String> after = change.after();

@@ -568,6 +568,11 @@ public final class ClusterNode implements Cluster {
     }
 
     @Override
+    public long ignoredExtensions() {
+        return wiring.links.ignored();
+    }
+
+    @Override
     public CompletableFuture<Void> transferLeadership(NodeId member) {
         CompletableFuture<CompletableFuture<Void>> asked = new CompletableFuture<>();
         loop.submit((NodeId wanted) -> asked.complete(handOver(wanted)), member);

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster;
 
+import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The others learn. The leader brings that about one step at a time, by what the catalog says of members.
  */
 final class Voting {
-    static final int MAX_VOTERS = 5;
+    static final int MAX_VOTERS = Cluster.MAX_VOTERS;
 
     /** The engine takes no more. */
     static final int MAX_LEARNERS = ClusterRecord.MAX_MEMBERS - MAX_VOTERS;

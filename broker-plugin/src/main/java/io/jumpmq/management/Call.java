@@ -100,6 +100,10 @@ record Call(
         return new Call(broker, cluster, user, path, Map.of(), headers, body);
     }
 
+    Call withoutBody() {
+        return new Call(broker, cluster, user, path, query, headers, new byte[0]);
+    }
+
     /** The same with other parameters in the query; null takes one out. */
     Call asking(Map<String, @Nullable String> other) {
         Map<String, Deque<String>> changed = new LinkedHashMap<>(query);

@@ -54,7 +54,9 @@ final class ClusterDocuments {
     }
 
     static Map<String, @Nullable Object> self(Cluster cluster) {
-        return member(own(cluster));
+        Map<String, @Nullable Object> map = member(own(cluster));
+        map.put("quorum", cluster.hasQuorum());
+        return map;
     }
 
     /** The names of those that cannot be reached now. */

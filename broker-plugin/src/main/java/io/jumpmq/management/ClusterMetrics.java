@@ -21,6 +21,7 @@ final class ClusterMetrics {
                 members.stream().filter(MemberState::isReachable).count());
         families.gauge("cluster_quorum", "1 while changes can be agreed on", cluster.hasQuorum() ? 1 : 0);
         families.gauge("cluster_applied_index", "Up to where this node has applied the log", cluster.appliedIndex());
+        families.counter("cluster_ignored_extensions_total", "Frames and extensions from other nodes that only later versions know", cluster.ignoredExtensions());
         for (MemberState member : members) {
             if (member.member().id().equals(cluster.self())) {
                 families.gauge(

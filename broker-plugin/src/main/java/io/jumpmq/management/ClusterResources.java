@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import java.util.List;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
@@ -28,13 +29,7 @@ final class ClusterResources {
                     call.requireMonitor();
                     return Answer.of(status());
                 })
-                .get("/cluster/nodes/{name}/belongings", call -> {
-                    call.requireMonitor();
-                    NodeId home = ClusterDocuments.named(cluster, call.at("name"))
-                            .member()
-                            .id();
-                    return Answer.of(Call.await(node.broker().look(catalog -> new Belongings(home).in(catalog))));
-                })
+                .get("/cluster/nodes/{name}/belongings", this::belongings)
                 .delete("/cluster/nodes/{name}", this::forget)
                 .put("/cluster/leader", Call::requireAdministrator, this::transfer);
     }
@@ -44,11 +39,20 @@ final class ClusterResources {
         map.put("name", node.clusterName());
         map.put("node", node.name());
         map.put("quorum", cluster.hasQuorum());
-        map.put(
-                "nodes",
-                cluster.members().stream().map(ClusterDocuments::member).toList());
+        List<MemberState> members = cluster.members();
+        map.put("voting_note", VotingNote.of(members));
+        map.put("nodes", members.stream().map(ClusterDocuments::member).toList());
         map.put("moves", HomeResources.moves(node));
         return map;
+    }
+
+    private Answer belongings(Call call) {
+        call.requireMonitor();
+        NodeId home = ClusterDocuments.named(cluster, call.at("name")).member().id();
+        Map<String, Object> map = Call.await(node.broker().look(catalog -> new Belongings(home).in(catalog)));
+        List<MemberState> others = cluster.members().stream().filter(state -> !state.member().id().equals(home)).toList();
+        map.put("voting_note", VotingNote.of(others));
+        return Answer.of(map);
     }
 
     private Answer forget(Call call) {

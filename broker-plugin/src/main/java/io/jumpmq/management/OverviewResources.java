@@ -22,6 +22,7 @@ final class OverviewResources {
     private static final String MEMORY_STRATEGY = "counted";
 
     private final Node node;
+    private final RingSummary rings = new RingSummary();
     private final Gathering gathering;
     private final Statistics statistics;
 
@@ -255,6 +256,7 @@ final class OverviewResources {
         map.put("rates_mode", "basic");
         map.put("partitions", ClusterDocuments.unreachable(node.cluster()));
         map.put("cluster", ClusterDocuments.self(node.cluster()));
+        map.put("rings", rings.of(node.broker().catalog()));
         statistics.describeFigures(map, call);
         map.put("mem_calculation_strategy", MEMORY_STRATEGY);
         map.put("mem_limit", node.memory().limitBytes());

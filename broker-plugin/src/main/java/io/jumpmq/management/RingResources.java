@@ -273,16 +273,12 @@ final class RingResources {
             Command command,
             Predicate<RingHistory.Entry> isIts) {
         call.require(vhost, Operation.READ, "exchange", call.at("exchange"));
+        RingChange<RingMember> change;
         changing.lock();
         try {
             long since = router.state().epoch();
             call.withoutQuery().carryOut(command);
-            RingChange<RingMember> change = made(router, since, isIts);
-            Map<String, @Nullable Object> document = RingDocuments.change(change);
-            if (call.awaitsAll()) {
-                call.awaitAll();
-                document.putAll(RingAgreement.of(views.apply(call)));
-            }
+            change = made(router, since, isIts);
             LOG.info(
                     "user '{}' changed the ring of exchange '{}' in vhost '{}': epoch {} to {}, {} % of keys move",
                     call.user().name(),
@@ -291,10 +287,15 @@ final class RingResources {
                     change.before().epoch(),
                     change.after().epoch(),
                     String.format("%.2f", 100 * change.movement().total()));
-            return Answer.of(document);
         } finally {
             changing.unlock();
         }
+        if (call.awaitsAll()) {
+            call.awaitAll();
+        }
+        Map<String, @Nullable Object> document = RingDocuments.change(change);
+        document.putAll(RingAgreement.of(views.apply(call.withoutBody())));
+        return Answer.of(document);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.jumpmq.config.Settings;
 import java.io.IOException;
@@ -37,6 +38,7 @@ public final class EmbeddedCluster {
                     .host("127.0.0.1")
                     .port(0)
                     .management(0)
+                    .prometheus(0)
                     .exactNodeName(name)
                     .threads(1)
                     .dataDirectory(folder.resolve(name))
@@ -52,6 +54,12 @@ public final class EmbeddedCluster {
                 .toURL()
                 .openConnection();
         api.setRequestProperty("Authorization", "Basic " + Base64.getEncoder().encodeToString(GUEST));
-        return MAPPER.readTree(api.getInputStream()).at("/nodes/0/address").asText();
+        JsonNode status = MAPPER.readTree(api.getInputStream());
+        for (JsonNode member : status.path("nodes")) {
+            if (member.path("name").equals(status.path("node"))) {
+                return member.path("address").asText();
+            }
+        }
+        throw new IllegalStateException("the node does not list itself: " + status);
     }
 }

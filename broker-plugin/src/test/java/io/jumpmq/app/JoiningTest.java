@@ -1,5 +1,15 @@
 package io.jumpmq.app;
 
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.awaitility.Awaitility;
+import java.util.List;
+import java.time.Duration;
+import io.jumpmq.store.DiskStore;
+import io.jumpmq.cli.CommandLineRun;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Joining costs a node nothing that it was not told to give up. */
 class JoiningTest {
     private static final String LISTED = "cluster_formation.classic_config.nodes.";
+    private static final String THREE_VOTERS = "(?s)((leader|follower) +up.*){3}";
     private static final String QUEUE = "queues/%2F/own";
 
     private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -26,16 +37,27 @@ class JoiningTest {
     @TempDir
     private Path folder = Path.of("");
 
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+    @AfterEach
+    void giveUpStarts() {
+        ended.complete(true);
+    }
+
     /** Without settings, it is a node on its own. */
     private JumpMq start(String name, Map<String, String> settings) throws IOException {
+        return start(name, settings, "known to all of these nodes");
+    }
+
+    private JumpMq start(String name, Map<String, String> settings, String secret) throws IOException {
         JumpMq.Builder node = JumpMq.builder().host("127.0.0.1").port(0).management(0).exactNodeName(name).threads(1).dataDirectory(folder.resolve(name));
         if (settings.isEmpty()) {
             return node.start();
         }
         Settings.Builder all = new Settings.Builder().set("test", "cluster.port", "127.0.0.1:0");
         settings.forEach((key, value) -> all.set("test", key, value));
-        Map<String, String> secret = Map.of(ClusterOptions.SECRET_VARIABLE, "known to all of these nodes");
-        return node.cluster(Objects.requireNonNull(ClusterSettings.of(all.build(), secret, null, name))).start();
+        Map<String, String> environment = Map.of(ClusterOptions.SECRET_VARIABLE, secret);
+        return node.giveUpUpon(ended).cluster(Objects.requireNonNull(ClusterSettings.of(all.build(), environment, null, name))).start();
     }
 
     private JumpMq founder(String name) throws IOException {
@@ -56,6 +78,25 @@ class JoiningTest {
         return ask(node, "POST", "cluster/join", "{\"contact\":\"" + contact + "\",\"discard\":" + discard + "}");
     }
 
+    /** A store that is closed under these fails, and a refused start would end like one with a broken disk. */
+    private static List<Thread> storeThreads() {
+        return Thread.getAllStackTraces().keySet().stream().filter(thread -> thread.getName().matches("jumpmq-store-(writ|flush).*")).toList();
+    }
+
+    private static CommandLineRun run(JumpMq node, String command) {
+        return CommandLineRun.of((command + " --uri http://127.0.0.1:" + node.managementPort()).split(" ", -1));
+    }
+
+    private static String ok(JumpMq node, String command) {
+        CommandLineRun run = run(node, command);
+        assertThat(run.code()).as(run.toString()).isZero();
+        return run.out();
+    }
+
+    private static void awaitStatus(JumpMq node, String pattern) {
+        Awaitility.await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(ok(node, "cluster status")).containsPattern(pattern));
+    }
+
     @Test
     void theFirstOfAListJoinsTheClusterOfTheOthersUnlessItHasData() throws Exception {
         try (JumpMq alone = start("a", Map.of())) {
@@ -63,10 +104,12 @@ class JoiningTest {
         }
         try (JumpMq other = founder("z")) {
             String address = EmbeddedCluster.address(other);
+            List<Thread> before = storeThreads();
             assertThatThrownBy(() -> start("a", Map.of(LISTED + 1, "a", LISTED + 2, "z@" + address)).close())
                     .hasMessageContaining("has data of its own");
             assertThatThrownBy(() -> start("a", Map.of("cluster.join", address)).close())
                     .hasMessageContaining("has data of its own");
+            Awaitility.await().untilAsserted(() -> assertThat(storeThreads()).isSubsetOf(before));
             try (JumpMq empty = start("b", Map.of(LISTED + 1, "b", LISTED + 2, "z@" + address))) {
                 assertThat(ask(empty, "GET", "cluster-name", "")).contains("\"z\"");
             }
@@ -80,7 +123,11 @@ class JoiningTest {
             String address = EmbeddedCluster.address(other);
             assertThat(ask(node, "PUT", QUEUE, "{\"durable\":true}")).startsWith("201");
             assertThat(join(node, address, false)).contains("--discard");
-            assertThat(join(node, "127.0.0.1:1", true)).contains("nobody answers");
+            assertThat(join(node, "127.0.0.1:1", true)).contains("connection refused", "nothing was changed");
+            assertThat(join(node, EmbeddedCluster.address(node), true)).contains("this node itself");
+            try (JumpMq stranger = start("s", Map.of(LISTED + 1, "s"), "the secret of other nodes")) {
+                assertThat(join(node, EmbeddedCluster.address(stranger), true)).contains("different cluster secrets");
+            }
             assertThat(ask(node, "DELETE", QUEUE, "")).startsWith("204");
             assertThat(join(node, address, false)).startsWith("204");
             assertThat(ask(node, "POST", "ctl/stop_app", "{}")).startsWith("204");
@@ -95,5 +142,45 @@ class JoiningTest {
         assertThatThrownBy(() -> start("a", unknown).close()).hasMessageContaining("has no addresses");
         founder("a").close();
         start("a", unknown).close();
+    }
+
+    @Test
+    void aClusterGrowsReplacesItsWipedFounderAndShrinks() throws Exception {
+        try (JumpMq b = founder("b");
+                JumpMq c = founder("c")) {
+            try (JumpMq a = founder("a")) {
+                ok(b, "cluster join " + EmbeddedCluster.address(a));
+                awaitStatus(a, "No vote for b: 2 voters would survive no more failures than 1");
+                assertThat(ask(c, "PUT", QUEUE, "{\"durable\":true}")).startsWith("201");
+                ok(c, "cluster join --discard " + EmbeddedCluster.address(a));
+                List.of(a, b, c).forEach(node -> awaitStatus(node, THREE_VOTERS));
+                ok(a, "cluster transfer-leader c");
+                awaitStatus(b, "c +leader");
+                ok(b, "ctl transfer_leader b");
+                awaitStatus(b, "b +leader");
+            }
+            try (JumpMq a = wipeAndReplaceFounder(b, c)) {
+                awaitStatus(a, THREE_VOTERS);
+                assertThat(run(a, "cluster leave").out()).contains("Afterwards: 2 nodes have a vote", "Nothing was changed");
+                assertThat(ok(a, "ctl leave_cluster")).contains("Afterwards: 2 nodes have a vote");
+            }
+            awaitStatus(c, "neither may fail. Let another node join");
+            ok(c, "cluster leave --yes");
+            awaitStatus(b, "VERSION\nb +leader.*\n$");
+            assertThat(ask(b, "PUT", QUEUE, "{\"durable\":true}")).startsWith("201");
+            assertThat(ask(b, "GET", "nodes/b", "")).contains("\"quorum\":true");
+        }
+    }
+
+    /** Its name is taken until the others have forgotten who it was. */
+    private JumpMq wipeAndReplaceFounder(JumpMq b, JumpMq c) throws Exception {
+        DiskStore.delete(folder.resolve("a"));
+        Map<String, String> listed = Map.of(LISTED + 1, "a", LISTED + 2, "b@" + EmbeddedCluster.address(b), LISTED + 3, "c@" + EmbeddedCluster.address(c));
+        FutureTask<JumpMq> wiped = new FutureTask<>(() -> start("a", listed));
+        new Thread(wiped, "wiped-node").start();
+        assertThatThrownBy(() -> wiped.get(1, TimeUnit.SECONDS).close()).isInstanceOf(TimeoutException.class);
+        awaitStatus(b, "a +follower +unreachable");
+        ok(b, "cluster forget a --yes");
+        return wiped.get(30, TimeUnit.SECONDS);
     }
 }

@@ -137,7 +137,8 @@ class RingApiTest {
                 api.post("rings/%2f/orders/preview", wanted).expect(200).json();
         assertThat(ring()).isEqualTo(before);
         JsonNode change = set(wanted);
-        assertThat(change).isEqualTo(preview);
+        assertThat(change.properties()).containsAll(preview.properties());
+        assertThat(change.at("/nodes/0/digest")).isEqualTo(preview.at("/after/digest"));
         assertThat(ring().path("digest")).isEqualTo(preview.path("after").path("digest"));
         double flows = 0;
         for (JsonNode flow : preview.path("flows")) {

@@ -38,6 +38,11 @@ record Alone(Member member, Incarnation incarnation) implements Cluster {
     }
 
     @Override
+    public long ignoredExtensions() {
+        return 0;
+    }
+
+    @Override
     public CompletableFuture<Void> transferLeadership(NodeId other) {
         return refused();
     }

@@ -7,6 +7,9 @@ import java.util.concurrent.CompletableFuture;
 
 /** The nodes that agree on one catalog, as operators see and change them. Any thread. */
 public interface Cluster {
+    /** Further members are learners. */
+    int MAX_VOTERS = 5;
+
     /** A node on its own: nobody to agree with. */
     static Cluster alone(Member member, Incarnation incarnation) {
         return new Alone(member, incarnation);
@@ -29,6 +32,9 @@ public interface Cluster {
 
     /** Has a member's vote, queues and exclusive things go for good; it is not asked. This node leaves so: it hands over first. */
     CompletableFuture<Void> forget(NodeId member);
+
+    /** How many frames and extensions other nodes have sent that only later versions know. */
+    long ignoredExtensions();
 
     /** Has another voter lead. */
     CompletableFuture<Void> transferLeadership(NodeId member);

@@ -21,7 +21,9 @@ final class ClusterVerbs {
     static void addTo(Map<String, Verb> all) {
         all.put("cluster_status", new Verb("cluster_status", 0, 0, ClusterVerbs::status));
         all.put("join_cluster", new Verb("join_cluster <node@host[:port]>", 1, 1, ClusterVerbs::join));
-        all.put("forget_cluster_node", new Verb("forget_cluster_node <node>", 1, 1, ClusterVerbs::forget));
+        all.put("forget_cluster_node", new Verb("forget_cluster_node <node>", 1, 1, (ctl, arguments) -> remove(ctl, arguments.get(0))));
+        all.put("leave_cluster", new Verb("leave_cluster", 0, 0, (ctl, arguments) -> remove(ctl, Overview.of(ctl).node())));
+        all.put("transfer_leader", new Verb("transfer_leader <node>", 1, 1, ClusterVerbs::transfer));
         all.put("await_online_nodes", new Verb("await_online_nodes <count>", 1, 1, ClusterVerbs::awaitNodes));
         all.put(
                 "check_if_node_is_quorum_critical",
@@ -120,13 +122,22 @@ final class ClusterVerbs {
                         Map.of("contact", other.substring(other.indexOf('@') + 1)));
     }
 
-    private static void forget(CtlCommand ctl, List<String> arguments) {
-        ctl.banner("Removing node " + arguments.get(0) + " from the cluster");
-        JsonNode belongings = ctl.client().get(ManagementClient.path("cluster", "nodes", arguments.get(0), "belongings"));
+    private static void remove(CtlCommand ctl, String node) {
+        ctl.banner("Removing node " + node + " from the cluster");
+        JsonNode belongings = ctl.client().get(ManagementClient.path("cluster", "nodes", node, "belongings"));
         for (JsonNode queue : belongings.path("queues")) {
             ctl.say("Queue '" + queue.path("name").asText() + "' in virtual host '" + queue.path("vhost").asText() + "' goes with it");
         }
-        ctl.client().delete(ManagementClient.path("cluster", "nodes", arguments.get(0)));
+        String note = belongings.path("voting_note").asText();
+        if (!note.isEmpty()) {
+            ctl.say("Afterwards: " + note);
+        }
+        ctl.client().delete(ManagementClient.path("cluster", "nodes", node));
+    }
+
+    private static void transfer(CtlCommand ctl, List<String> arguments) {
+        ctl.banner("Transferring leadership to node " + arguments.get(0));
+        ctl.client().put(ManagementClient.path("cluster", "leader"), Map.of("name", arguments.get(0)));
     }
 
     private static void awaitNodes(CtlCommand ctl, List<String> arguments) throws InterruptedException {

@@ -32,6 +32,9 @@ public interface Links {
     /** Opens a lane for {@link Service#MEMBERS} to whoever listens at an address: how a node finds the first one that it knows. */
     void open(String host, int port, Loop loop, LaneHandler handler);
 
+    /** How many frames and extensions came that only later versions know. */
+    long ignored();
+
     /** What lanes are for. Each kind has connections of its own, so that none delays another. */
     enum Service {
         /** The engine's messages, and proposals for the log: one connection. */

@@ -241,7 +241,7 @@ public final class NettyLinks implements Links, AutoCloseable {
         return suspicion.proven();
     }
 
-    /** How many frames and extensions came that only later versions know. */
+    @Override
     public long ignored() {
         return ignored.get();
     }

@@ -31,6 +31,7 @@ function state(node) {
     const alarms = [
         node.mem_alarm && "memory alarm",
         node.disk_free_alarm && "disk alarm",
+        node.cluster?.quorum === false && "no quorum: refuses changes",
         ...(node.cluster?.alarms ?? []),
         node.partitions.length > 0 && `does not reach ${node.partitions.join(", ")}`,
     ].filter(Boolean);
@@ -56,6 +57,8 @@ const COLUMNS = [
 const CLUSTER_COLUMNS = [
     { title: "Part", cell: node => node.cluster.role },
     { title: "Applied", numeric: true, cell: node => (node.cluster.applied_index === null ? "–" : count(node.cluster.applied_index)) },
+    { title: "Rings", minor: true, cell: node => (node.rings ? h("code", null, node.rings.digest) : "–") },
+    { title: "Incarnation", minor: true, numeric: true, cell: node => String(node.cluster.incarnation ?? "–") },
     { title: "Version", minor: true, cell: node => node.cluster.version },
 ];
 

@@ -105,6 +105,11 @@ public final class SimulatedLinks {
         }
 
         @Override
+        public long ignored() {
+            return 0;
+        }
+
+        @Override
         public void serve(Service service, LaneAcceptor acceptor) {
             acceptors.put(service, acceptor);
         }
