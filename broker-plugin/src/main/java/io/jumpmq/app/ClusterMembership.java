@@ -162,7 +162,9 @@ final class ClusterMembership implements AutoCloseable {
 
     /** Whoever has forgotten --join once would believe that the node is where it says now. */
     private void tellIfAlone() {
-        if (!settings.founds() && !settings.contacts().isEmpty() && node.members().size() == 1) {
+        if (!settings.founds()
+                && !settings.contacts().isEmpty()
+                && node.members().size() == 1) {
             LOG.warn(
                     "This node is a cluster of its own, and stays so: {} is not asked to let it in. 'jumpmq cluster join HOST:PORT --discard'"
                             + " gives up what it has and joins another cluster",
@@ -223,7 +225,8 @@ final class ClusterMembership implements AutoCloseable {
             for (InetSocketAddress contact : settings.contacts()) {
                 requireWanted();
                 try {
-                    if (node.hasCluster(contact.getHostString(), contact.getPort()).join()) {
+                    if (node.hasCluster(contact.getHostString(), contact.getPort())
+                            .join()) {
                         return true;
                     }
                 } catch (CompletionException e) {
@@ -233,7 +236,8 @@ final class ClusterMembership implements AutoCloseable {
             if (2 * silent.size() <= settings.contacts().size()) {
                 return false;
             }
-            report.at("waits for a majority of the nodes before it founds a cluster (" + String.join("; ", silent) + ")");
+            report.at(
+                    "waits for a majority of the nodes before it founds a cluster (" + String.join("; ", silent) + ")");
             pause();
         }
     }

@@ -1,13 +1,12 @@
 package io.jumpmq.app;
 
-import java.io.IOException;
-import javax.net.ssl.SSLContext;
-import io.jumpmq.transport.Tls;
 import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.config.Address;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Option;
 import io.jumpmq.config.Settings;
+import io.jumpmq.transport.Tls;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
@@ -19,6 +18,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -167,7 +167,10 @@ record ClusterSettings(
 
     /** Reads the files for TLS; null: links are plain. */
     @Nullable SSLContext tlsContext() throws IOException {
-        return tls == null ? null : Tls.load(tls.certificates(), tls.key(), tls.authorities(), true, true).context();
+        return tls == null
+                ? null
+                : Tls.load(tls.certificates(), tls.key(), tls.authorities(), true, true)
+                        .context();
     }
 
     /** The same for a node that joins the cluster of that one, whatever it was to do before. */

@@ -34,7 +34,8 @@ final class ContactProbe implements LaneHandler {
         ContactProbe probe = new ContactProbe();
         LocalNode self = new LocalNode(Incarnation.ofNewNode(), name, RunningBroker.version(), () -> null);
         try (EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), probe.peer::completeExceptionally);
-                NettyLinks links = new NettyLinks(new ClusterSockets(loops), self, member -> null, settings.secret(), settings.tlsContext())) {
+                NettyLinks links = new NettyLinks(
+                        new ClusterSockets(loops), self, member -> null, settings.secret(), settings.tlsContext())) {
             links.open(contact.getHostString(), contact.getPort(), loops.catalogLoop(), probe);
             return probe.peer.join();
         } catch (CompletionException e) {

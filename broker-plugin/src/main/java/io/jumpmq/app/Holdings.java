@@ -25,7 +25,8 @@ record Holdings(boolean hasData, boolean hasPeers) {
         return !vhost.queues().isEmpty()
                 || !vhost.policies().isEmpty()
                 || vhost.exchanges().stream()
-                        .anyMatch(exchange -> !exchange.name().isEmpty() && !exchange.name().startsWith("amq."));
+                        .anyMatch(exchange ->
+                                !exchange.name().isEmpty() && !exchange.name().startsWith("amq."));
     }
 
     /** Throws {@link IllegalArgumentException} unless this may be given up. */

@@ -1,11 +1,11 @@
 package io.jumpmq.app;
 
-import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.loop.SteadyClock;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.config.Settings;
 import io.jumpmq.management.Control;
 import io.jumpmq.management.Cors;
@@ -81,6 +81,7 @@ public final class JumpMq implements AutoCloseable {
 
     /** What the broker had when an operator last stopped it. */
     private @Nullable Holdings heldWhenStopped;
+
     private boolean closed;
 
     private JumpMq(Builder settings) throws IOException {
@@ -516,7 +517,8 @@ public final class JumpMq implements AutoCloseable {
     }
 
     private static Holdings holdings(RunningBroker running) {
-        return Holdings.of(running.node().cluster().self(), running.node().broker().catalog());
+        return Holdings.of(
+                running.node().cluster().self(), running.node().broker().catalog());
     }
 
     /** Stops the broker in order; the HTTP servers go on, and know who may start it again. */

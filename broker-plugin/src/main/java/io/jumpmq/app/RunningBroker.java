@@ -1,6 +1,5 @@
 package io.jumpmq.app;
 
-import io.jumpmq.management.Availability;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.MemoryBudget;
 import io.jumpmq.broker.MessageStore;
@@ -18,6 +17,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.management.AlarmLog;
+import io.jumpmq.management.Availability;
 import io.jumpmq.management.Definitions;
 import io.jumpmq.management.Node;
 import io.jumpmq.security.Authenticator;

@@ -1,6 +1,5 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogObserver;
@@ -18,6 +17,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueuePort;

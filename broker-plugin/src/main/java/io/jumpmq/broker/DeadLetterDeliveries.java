@@ -1,13 +1,13 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.queue.Publication;
-import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.DeadLetter;
+import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueuePort;
@@ -79,7 +79,8 @@ final class DeadLetterDeliveries {
     }
 
     private void sendTo(QueuePort target, Message message, Publication.Settlement settlement) {
-        target.publish(home, new Publication(message, 0, 1, home, target.isHere() ? settlement : hold(message, settlement)));
+        target.publish(
+                home, new Publication(message, 0, 1, home, target.isHere() ? settlement : hold(message, settlement)));
     }
 
     /** Counts a message until it is settled: twice, for its link has an encoded copy. */

@@ -117,7 +117,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
                 this,
                 broker.store().open(id, home, this),
                 broker.catalogLoop().nowMillis()); // Whose turn it is.
-        this.deliveries = new DeadLetterDeliveries(broker.catalog(), broker.memory(), queue, home, this::onDeadLetterAnswered);
+        this.deliveries =
+                new DeadLetterDeliveries(broker.catalog(), broker.memory(), queue, home, this::onDeadLetterAnswered);
         Recovered recovered = broker.store().recovered(id);
         if (recovered.last() >= 0 || core.nextDeadline() != NEVER) {
             home.submit(run, () -> core.recover(recovered)); // And sets the alarm, which nothing else may ever do.

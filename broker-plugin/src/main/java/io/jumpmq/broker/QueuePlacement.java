@@ -1,12 +1,12 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueuePort;
 import java.util.Set;
 import java.util.function.Supplier;

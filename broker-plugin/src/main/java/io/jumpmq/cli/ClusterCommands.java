@@ -252,7 +252,8 @@ final class ClusterCommands {
                 all.path("queue_count").asInt(),
                 all.path("binding_count").asInt()));
         for (JsonNode queue : all.path("queues")) {
-            text.append("  '" + queue.path("name").asText() + "' in virtual host '" + queue.path("vhost").asText() + "'\n");
+            text.append("  '" + queue.path("name").asText() + "' in virtual host '"
+                    + queue.path("vhost").asText() + "'\n");
         }
         for (JsonNode ring : all.path("rings")) {
             text.append(String.format(

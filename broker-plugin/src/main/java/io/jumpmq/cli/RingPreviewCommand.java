@@ -47,7 +47,8 @@ final class RingPreviewCommand implements Callable<Integer> {
     public Integer call() {
         WantedWeights wanted = WantedWeights.of(file, arguments, weights);
         if (file != null) {
-            console.print(RingReport.plan(file.toString(), RingArguments.plan(RingFile.read(file), wanted.weights()), format));
+            console.print(RingReport.plan(
+                    file.toString(), RingArguments.plan(RingFile.read(file), wanted.weights()), format));
             return JumpMqCommand.OK;
         }
         LiveRing ring = broker.ring(wanted.exchange());

@@ -2,8 +2,8 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Load;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;

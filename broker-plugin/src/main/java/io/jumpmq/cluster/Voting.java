@@ -1,7 +1,7 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import io.microraft.MembershipChangeMode;

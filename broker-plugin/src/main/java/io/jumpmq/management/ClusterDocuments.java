@@ -1,9 +1,9 @@
 package io.jumpmq.management;
 
-import io.jumpmq.broker.queue.QueueLag;
-import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.queue.LinkFigures;
+import io.jumpmq.broker.queue.QueueLag;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

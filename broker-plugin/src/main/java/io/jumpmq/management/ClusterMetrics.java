@@ -1,10 +1,10 @@
 package io.jumpmq.management;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.queue.QueueLag;
-import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.queue.LinkFigures;
+import io.jumpmq.broker.queue.QueueLag;
 import java.util.List;
 
 /** Metrics of how the nodes stand to each other, as this one sees it. */
@@ -26,7 +26,10 @@ final class ClusterMetrics {
                 members.stream().filter(MemberState::isReachable).count());
         families.gauge("cluster_quorum", "1 while changes can be agreed on", cluster.hasQuorum() ? 1 : 0);
         families.gauge("cluster_applied_index", "Up to where this node has applied the log", cluster.appliedIndex());
-        families.counter("cluster_ignored_extensions_total", "Frames and extensions from other nodes that only later versions know", cluster.ignoredExtensions());
+        families.counter(
+                "cluster_ignored_extensions_total",
+                "Frames and extensions from other nodes that only later versions know",
+                cluster.ignoredExtensions());
         for (MemberState member : members) {
             if (member.member().id().equals(cluster.self())) {
                 families.gauge(
@@ -36,7 +39,10 @@ final class ClusterMetrics {
                         "Reasons for which this node does not follow the cluster",
                         member.alarms().size());
             } else {
-                addLink(families, member.member().name(), broker.link(member.member().id()));
+                addLink(
+                        families,
+                        member.member().name(),
+                        broker.link(member.member().id()));
             }
         }
     }

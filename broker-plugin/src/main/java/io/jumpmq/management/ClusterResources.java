@@ -1,11 +1,11 @@
 package io.jumpmq.management;
 
-import java.util.List;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +51,9 @@ final class ClusterResources {
         call.requireMonitor();
         NodeId home = ClusterDocuments.named(cluster, call.at("name")).member().id();
         Map<String, Object> map = Call.await(node.broker().look(catalog -> new Belongings(home).in(catalog)));
-        List<MemberState> others = cluster.members().stream().filter(state -> !state.member().id().equals(home)).toList();
+        List<MemberState> others = cluster.members().stream()
+                .filter(state -> !state.member().id().equals(home))
+                .toList();
         map.put("voting_note", VotingNote.of(others));
         return Answer.of(map);
     }

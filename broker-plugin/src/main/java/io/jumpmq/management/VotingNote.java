@@ -23,7 +23,9 @@ final class VotingNote {
         } else if (voters % 2 == 0) {
             return even(voters, learners);
         }
-        return learners.isEmpty() ? "" : "No vote for " + String.join(", ", learners) + ": " + reason(voters, learners.size());
+        return learners.isEmpty()
+                ? ""
+                : "No vote for " + String.join(", ", learners) + ": " + reason(voters, learners.size());
     }
 
     private static String even(int voters, List<String> learners) {
@@ -39,6 +41,8 @@ final class VotingNote {
             return "at most " + voters + " nodes have one. A learner gets it when a voter leaves or is forgotten.";
         }
         return (voters + 1) + " voters would survive no more failures than " + voters + ". "
-                + (learners == 1 ? "Let another node join, and both get one." : "Two get one as soon as both are up and have caught up.");
+                + (learners == 1
+                        ? "Let another node join, and both get one."
+                        : "Two get one as soon as both are up and have caught up.");
     }
 }

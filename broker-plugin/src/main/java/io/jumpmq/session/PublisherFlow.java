@@ -1,12 +1,12 @@
 package io.jumpmq.session;
 
+import io.jumpmq.broker.Congestion;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.HomeCongestion;
+import io.jumpmq.broker.queue.QueuePort;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import io.jumpmq.broker.Congestion;
-import io.jumpmq.broker.queue.HomeCongestion;
-import io.jumpmq.broker.queue.QueuePort;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +32,7 @@ public final class PublisherFlow {
     private boolean waits;
 
     private boolean blocked;
-    
+
     /** Published to throttled queues since its last pause. */
     private long throttledBytes;
 

@@ -127,13 +127,19 @@ final class CatalogHistory implements AutoCloseable {
         switch (random.nextInt(number <= 6 ? 2 : 6)) {
             case 0 ->
                 new Call(node, queue, "declare")
-                        .ask(() -> channel.queueDeclare(queue, true, false, false, Map.of("x-max-length", number)), State::declare);
+                        .ask(
+                                () -> channel.queueDeclare(queue, true, false, false, Map.of("x-max-length", number)),
+                                State::declare);
             case 1, 2 ->
                 new Call(node, queue, "bind " + number)
-                        .ask(() -> channel.queueBind(queue, EXCHANGE, Integer.toString(number)), state -> state.bind(number));
+                        .ask(
+                                () -> channel.queueBind(queue, EXCHANGE, Integer.toString(number)),
+                                state -> state.bind(number));
             case 3 ->
                 new Call(node, queue, "unbind " + key)
-                        .ask(() -> channel.queueUnbind(queue, EXCHANGE, Integer.toString(key)), state -> state.unbind(key));
+                        .ask(
+                                () -> channel.queueUnbind(queue, EXCHANGE, Integer.toString(key)),
+                                state -> state.unbind(key));
             default -> new Call(node, queue, "set " + number).setWeight(number);
         }
     }
@@ -176,7 +182,9 @@ final class CatalogHistory implements AutoCloseable {
                 answered("done", set);
             } else {
                 weightsSeen.incrementAndGet();
-                answered("was " + before, state -> state.when(found -> found.weight == before).flatMap(set));
+                answered(
+                        "was " + before,
+                        state -> state.when(found -> found.weight == before).flatMap(set));
             }
         }
 
@@ -205,7 +213,9 @@ final class CatalogHistory implements AutoCloseable {
 
     private static Map<String, Integer> weights(JsonNode document, String field) {
         Map<String, Integer> weights = new HashMap<>();
-        document.findParents(field).forEach(one -> weights.put(one.path("destination").asText(), one.path(field).asInt()));
+        document.findParents(field)
+                .forEach(one -> weights.put(
+                        one.path("destination").asText(), one.path(field).asInt()));
         return weights;
     }
 
@@ -232,7 +242,9 @@ final class CatalogHistory implements AutoCloseable {
 
     /** Reads are local: a change through the node has it apply all that came before. */
     private void readWeights(NodeProcess node) {
-        List<Call> reads = histories.keySet().stream().map(queue -> new Call(node, queue, "read")).toList();
+        List<Call> reads = histories.keySet().stream()
+                .map(queue -> new Call(node, queue, "read"))
+                .toList();
         declareExchange(node, "barrier-" + node.name);
         Map<String, Integer> weights = weights(node.get(RING), "weight");
         for (Call read : reads) {

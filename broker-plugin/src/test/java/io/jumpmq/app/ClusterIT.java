@@ -186,7 +186,9 @@ class ClusterIT {
     }
 
     private static void awaitMembers(int count) {
-        NodeProcess.await(count + " are members", () -> NODES.get(0).get("cluster").path("nodes").size() == count);
+        NodeProcess.await(
+                count + " are members",
+                () -> NODES.get(0).get("cluster").path("nodes").size() == count);
     }
 
     private static void joinAndLeave(RoutedKeys keys) throws Exception {
@@ -251,11 +253,14 @@ class ClusterIT {
         } finally {
             tracer.destroy();
         }
-        assumeTrue(Installed.has("strace so that it may attach to a process", tracer.exitValue() == 0), "strace may not attach");
+        assumeTrue(
+                Installed.has("strace so that it may attach to a process", tracer.exitValue() == 0),
+                "strace may not attach");
         assertThat(failing.awaitEnd()).as(failing.log()).isNotZero();
         assertThat(failing.log()).containsPattern("consensus/.*flushed");
         failing.start().awaitReady();
-        NodeProcess.await("it takes part", () -> failing.get("cluster").path("quorum").asBoolean());
+        NodeProcess.await(
+                "it takes part", () -> failing.get("cluster").path("quorum").asBoolean());
         bind(failing, failing);
         agreed(NODES);
     }
@@ -267,7 +272,9 @@ class ClusterIT {
         try (Stream<Path> files = Files.list(node.directory().resolve("consensus"))) {
             files.forEach(file -> command.addAll(List.of("-P", file.toString())));
         }
-        return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+        return new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start();
     }
 
     @Test

@@ -155,7 +155,9 @@ final class ClusterLoad {
                         settled.clear();
                     },
                     (tag, multiple) -> settled(open, tag, multiple).clear());
-            while (publishes && channel.isOpen()) { // Whoever waits for confirms does not notice otherwise that its node is gone.
+            while (publishes
+                    && channel
+                            .isOpen()) { // Whoever waits for confirms does not notice otherwise that its node is gone.
                 for (int i = 0; i < BURST && open.size() < MAX_UNCONFIRMED; i++) {
                     int number = next();
                     open.put(channel.getNextPublishSeqNo(), number);
@@ -166,8 +168,7 @@ final class ClusterLoad {
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
-            NodeProcess.await(
-                    "all that " + name + " was given is answered", () -> open.isEmpty() || !channel.isOpen());
+            NodeProcess.await("all that " + name + " was given is answered", () -> open.isEmpty() || !channel.isOpen());
         }
 
         private static Collection<Integer> settled(

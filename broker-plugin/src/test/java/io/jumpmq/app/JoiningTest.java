@@ -1,28 +1,28 @@
 package io.jumpmq.app;
 
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
-import org.awaitility.Awaitility;
-import java.util.List;
-import java.time.Duration;
-import io.jumpmq.store.DiskStore;
-import io.jumpmq.cli.CommandLineRun;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Settings;
+import io.jumpmq.store.DiskStore;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,7 +32,8 @@ class JoiningTest {
     private static final String THREE_VOTERS = "(?s)((leader|follower) +up.*){3}";
     private static final String QUEUE = "queues/%2F/own";
 
-    private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     @TempDir
     private Path folder = Path.of("");
@@ -50,14 +51,22 @@ class JoiningTest {
     }
 
     private JumpMq start(String name, Map<String, String> settings, String secret) throws IOException {
-        JumpMq.Builder node = JumpMq.builder().host("127.0.0.1").port(0).management(0).exactNodeName(name).threads(1).dataDirectory(folder.resolve(name));
+        JumpMq.Builder node = JumpMq.builder()
+                .host("127.0.0.1")
+                .port(0)
+                .management(0)
+                .exactNodeName(name)
+                .threads(1)
+                .dataDirectory(folder.resolve(name));
         if (settings.isEmpty()) {
             return node.start();
         }
         Settings.Builder all = new Settings.Builder().set("test", "cluster.port", "127.0.0.1:0");
         settings.forEach((key, value) -> all.set("test", key, value));
         Map<String, String> environment = Map.of(ClusterOptions.SECRET_VARIABLE, secret);
-        return node.giveUpUpon(ended).cluster(Objects.requireNonNull(ClusterSettings.of(all.build(), environment, null, name))).start();
+        return node.giveUpUpon(ended)
+                .cluster(Objects.requireNonNull(ClusterSettings.of(all.build(), environment, null, name)))
+                .start();
     }
 
     private JumpMq founder(String name) throws IOException {
@@ -65,7 +74,8 @@ class JoiningTest {
     }
 
     private String ask(JumpMq node, String method, String path, String json) throws Exception {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + node.managementPort() + "/api/" + path))
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + node.managementPort() + "/api/" + path))
                 .header("Authorization", "Basic Z3Vlc3Q6Z3Vlc3Q=")
                 .header("Content-Type", "application/json")
                 .method(method, HttpRequest.BodyPublishers.ofString(json))
@@ -80,7 +90,9 @@ class JoiningTest {
 
     /** A store that is closed under these fails, and a refused start would end like one with a broken disk. */
     private static List<Thread> storeThreads() {
-        return Thread.getAllStackTraces().keySet().stream().filter(thread -> thread.getName().matches("jumpmq-store-(writ|flush).*")).toList();
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().matches("jumpmq-store-(writ|flush).*"))
+                .toList();
     }
 
     private static CommandLineRun run(JumpMq node, String command) {
@@ -94,7 +106,9 @@ class JoiningTest {
     }
 
     private static void awaitStatus(JumpMq node, String pattern) {
-        Awaitility.await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(ok(node, "cluster status")).containsPattern(pattern));
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(ok(node, "cluster status")).containsPattern(pattern));
     }
 
     @Test
@@ -105,7 +119,8 @@ class JoiningTest {
         try (JumpMq other = founder("z")) {
             String address = EmbeddedCluster.address(other);
             List<Thread> before = storeThreads();
-            assertThatThrownBy(() -> start("a", Map.of(LISTED + 1, "a", LISTED + 2, "z@" + address)).close())
+            assertThatThrownBy(() -> start("a", Map.of(LISTED + 1, "a", LISTED + 2, "z@" + address))
+                            .close())
                     .hasMessageContaining("has data of its own");
             assertThatThrownBy(() -> start("a", Map.of("cluster.join", address)).close())
                     .hasMessageContaining("has data of its own");
@@ -138,7 +153,8 @@ class JoiningTest {
     @Test
     void onlyANewNodeNeedsTheNameOfItsCluster() throws IOException {
         // No resolver is asked for a malformed address.
-        Map<String, String> unknown = Map.of("cluster_formation.peer_discovery_backend", "dns", "cluster_formation.dns.hostname", "[unknown]");
+        Map<String, String> unknown = Map.of(
+                "cluster_formation.peer_discovery_backend", "dns", "cluster_formation.dns.hostname", "[unknown]");
         assertThatThrownBy(() -> start("a", unknown).close()).hasMessageContaining("has no addresses");
         founder("a").close();
         start("a", unknown).close();
@@ -161,7 +177,8 @@ class JoiningTest {
             }
             try (JumpMq a = wipeAndReplaceFounder(b, c)) {
                 awaitStatus(a, THREE_VOTERS);
-                assertThat(run(a, "cluster leave").out()).contains("Afterwards: 2 nodes have a vote", "Nothing was changed");
+                assertThat(run(a, "cluster leave").out())
+                        .contains("Afterwards: 2 nodes have a vote", "Nothing was changed");
                 assertThat(ok(a, "ctl leave_cluster")).contains("Afterwards: 2 nodes have a vote");
             }
             awaitStatus(c, "neither may fail. Let another node join");
@@ -175,7 +192,13 @@ class JoiningTest {
     /** Its name is taken until the others have forgotten who it was. */
     private JumpMq wipeAndReplaceFounder(JumpMq b, JumpMq c) throws Exception {
         DiskStore.delete(folder.resolve("a"));
-        Map<String, String> listed = Map.of(LISTED + 1, "a", LISTED + 2, "b@" + EmbeddedCluster.address(b), LISTED + 3, "c@" + EmbeddedCluster.address(c));
+        Map<String, String> listed = Map.of(
+                LISTED + 1,
+                "a",
+                LISTED + 2,
+                "b@" + EmbeddedCluster.address(b),
+                LISTED + 3,
+                "c@" + EmbeddedCluster.address(c));
         FutureTask<JumpMq> wiped = new FutureTask<>(() -> start("a", listed));
         new Thread(wiped, "wiped-node").start();
         assertThatThrownBy(() -> wiped.get(1, TimeUnit.SECONDS).close()).isInstanceOf(TimeoutException.class);

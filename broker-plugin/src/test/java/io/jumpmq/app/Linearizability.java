@@ -43,7 +43,8 @@ final class Linearizability<S> {
     }
 
     private boolean search(BitSet left, S state) {
-        long firstAnswer = left.stream().mapToLong(i -> history.get(i).answered).min().orElse(NEVER);
+        long firstAnswer =
+                left.stream().mapToLong(i -> history.get(i).answered).min().orElse(NEVER);
         if (firstAnswer == NEVER) {
             return true;
         }

@@ -38,7 +38,8 @@ class LinearizabilityTest {
         Operation<Integer> unknown = write(1, 1, NEVER);
         assertThat(holds(List.of(unknown, read(0, 2)))).isTrue();
         assertThat(holds(List.of(unknown, write(2, 3, 4), read(1, 5)))).isTrue();
-        assertThat(holds(List.of(unknown, read(1, 2), write(2, 3, 4), read(1, 5)))).isFalse();
+        assertThat(holds(List.of(unknown, read(1, 2), write(2, 3, 4), read(1, 5))))
+                .isFalse();
         assertThat(holds(List.of(read(1, 0), unknown))).isFalse();
     }
 }

@@ -217,12 +217,15 @@ class OneViewTest {
 
     @Test
     void commandsTellOfAllNodes() {
-        assertThat(printed("cluster forget n3")).contains("'there' in virtual host '/'").doesNotContain("'here'");
+        assertThat(printed("cluster forget n3"))
+                .contains("'there' in virtual host '/'")
+                .doesNotContain("'here'");
         assertThat(printed("ctl forget_cluster_node n3")).contains("Queue 'there'");
         assertThat(printed("ctl cluster_status")).containsPattern("n1: \\w+, applied index \\d+, incarnation \\d+");
         assertThat(printed("ring preview orders here=3")).contains("All 3 nodes have it", "n3: epoch 2");
         assertThat(printed("ring preview orders here=3 --format json")).contains("\"moved\"", "\"verdict\"", "\"n3\"");
-        assertThat(printed("ring check orders --format json")).contains("\"n1\"", "\"n2\"", "\"n3\"", "digest", "epoch");
+        assertThat(printed("ring check orders --format json"))
+                .contains("\"n1\"", "\"n2\"", "\"n3\"", "digest", "epoch");
     }
 
     private static String digestOfAllNodes() throws Exception {
@@ -234,11 +237,13 @@ class OneViewTest {
     @Test
     void changesOfRingsAreToldForEachNode() throws Exception {
         String definitions = "{\"exchanges\":[{\"vhost\":\"/\",\"name\":\"new\",\"type\":\"x-consistent-hash\"}]}";
-        assertThat(ask(0, "POST", "definitions?await=all", definitions).statusCode()).isEqualTo(204);
+        assertThat(ask(0, "POST", "definitions?await=all", definitions).statusCode())
+                .isEqualTo(204);
         assertThat(texts(get(2, "rings/%2F/new/nodes").path("nodes"), "epoch")).containsExactly("0", "0", "0");
         String before = digestOfAllNodes();
 
-        JsonNode answer = MAPPER.readTree(ask(1, "PUT", "rings/%2F/new/weights", "{\"weights\":{\"here\":1}}").body());
+        JsonNode answer = MAPPER.readTree(ask(1, "PUT", "rings/%2F/new/weights", "{\"weights\":{\"here\":1}}")
+                .body());
         assertThat(texts(answer.path("nodes"), "name")).containsExactly("n1", "n2", "n3");
         assertThat(answer.at("/nodes/1/epoch").asInt()).isEqualTo(1);
         Awaitility.await().untilAsserted(() -> assertThat(digestOfAllNodes()).isNotEqualTo(before));
@@ -246,8 +251,19 @@ class OneViewTest {
 
     @Test
     void metricsTellHowTheClusterStands() {
-        HttpRequest scrape = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + NODES.get(1).prometheusPort() + "/metrics")).build();
-        Awaitility.await().untilAsserted(() -> assertThat(HTTP.send(scrape, HttpResponse.BodyHandlers.ofString()).body().lines().filter(line -> line.startsWith("jumpmq_cluster")))
-                .contains("jumpmq_cluster_members 3.0", "jumpmq_cluster_reachable_members 3.0", "jumpmq_cluster_quorum 1.0", "jumpmq_cluster_alarms 0.0", "jumpmq_cluster_ignored_extensions_total 0.0"));
+        HttpRequest scrape = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + NODES.get(1).prometheusPort() + "/metrics"))
+                .build();
+        Awaitility.await()
+                .untilAsserted(() -> assertThat(HTTP.send(scrape, HttpResponse.BodyHandlers.ofString())
+                                .body()
+                                .lines()
+                                .filter(line -> line.startsWith("jumpmq_cluster")))
+                        .contains(
+                                "jumpmq_cluster_members 3.0",
+                                "jumpmq_cluster_reachable_members 3.0",
+                                "jumpmq_cluster_quorum 1.0",
+                                "jumpmq_cluster_alarms 0.0",
+                                "jumpmq_cluster_ignored_extensions_total 0.0"));
     }
 }

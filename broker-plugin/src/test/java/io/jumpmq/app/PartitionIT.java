@@ -89,7 +89,8 @@ class PartitionIT {
     private static long refuse(NodeProcess node) {
         long since = System.nanoTime();
         assertThat(node.status("PUT", "queues/%2F/refused", "{}")).isEqualTo(503);
-        assertThat(node.status("POST", SPARE_BINDINGS, "{\"routing_key\":\"7\"}")).isEqualTo(503);
+        assertThat(node.status("POST", SPARE_BINDINGS, "{\"routing_key\":\"7\"}"))
+                .isEqualTo(503);
         return millisSince(since);
     }
 

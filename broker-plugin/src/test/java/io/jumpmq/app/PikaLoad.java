@@ -17,9 +17,12 @@ final class PikaLoad implements AutoCloseable {
     PikaLoad(List<NodeProcess> nodes) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Installed.python(),
-                Path.of("src", "test", "resources", "clients", "cluster_ledger.py").toString()));
+                Path.of("src", "test", "resources", "clients", "cluster_ledger.py")
+                        .toString()));
         nodes.forEach(node -> command.add(Integer.toString(node.amqpPort())));
-        process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        process = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
     }
 
     /** Waits until a message that is published through each node after this call was confirmed, and each queue has delivered. */

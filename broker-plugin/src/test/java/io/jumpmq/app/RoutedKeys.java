@@ -43,7 +43,9 @@ final class RoutedKeys {
      * @param down queues that may be out of reach: their keys must land in none of the others
      */
     void assertLand(NodeProcess node, Set<String> down) throws Exception {
-        List<String> up = publishesByQueue.keySet().stream().filter(queue -> !down.contains(queue)).toList();
+        List<String> up = publishesByQueue.keySet().stream()
+                .filter(queue -> !down.contains(queue))
+                .toList();
         try (Connection connection = node.connect()) {
             NodeProcess.await(node.name + " reaches the queues", () -> purge(connection, up));
             Channel channel = connection.createChannel(CHANNEL);

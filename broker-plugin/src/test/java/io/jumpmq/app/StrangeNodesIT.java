@@ -72,8 +72,11 @@ class StrangeNodesIT {
         try (Socket older = new Socket(InetAddress.getLoopbackAddress(), first.clusterPort)) {
             older.setSoTimeout(60_000);
             // Length, OPENING, magic, oldest and newest version, MEMBERS, loop, no TLS.
-            older.getOutputStream().write(HexFormat.of().parseHex("0000000b 00 4a4d504c 00 00 01 0000 00".replace(" ", "")));
-            assertThat(older.getInputStream().readAllBytes()).asString(UTF_8).contains(reason, "upgrade the older node");
+            older.getOutputStream()
+                    .write(HexFormat.of().parseHex("0000000b 00 4a4d504c 00 00 01 0000 00".replace(" ", "")));
+            assertThat(older.getInputStream().readAllBytes())
+                    .asString(UTF_8)
+                    .contains(reason, "upgrade the older node");
         }
         NodeProcess.await("the log says why", () -> first.log().contains(reason));
     }

@@ -196,8 +196,12 @@ class ClusterOfBrokersTest {
         for (Command undo : List.of(
                 new Command.Unbind("/", "ring", DestinationKind.QUEUE, "q1", "10", FieldTable.EMPTY, broker.operator()),
                 new Command.SetWeights(
-                        "/", "ring", List.of(new Command.Weight(DestinationKind.QUEUE, "q1", 0)), OptionalLong.empty()))) {
-            assertThatThrownBy(() -> await(broker.administer(List.of(undo)))).hasMessageContaining("cannot reach a majority");
+                        "/",
+                        "ring",
+                        List.of(new Command.Weight(DestinationKind.QUEUE, "q1", 0)),
+                        OptionalLong.empty()))) {
+            assertThatThrownBy(() -> await(broker.administer(List.of(undo))))
+                    .hasMessageContaining("cannot reach a majority");
         }
     }
 

@@ -1,6 +1,5 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.cluster.link.Links;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.Broker;
@@ -19,6 +18,7 @@ import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Links;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.value.AmqpException;
@@ -439,7 +439,9 @@ final class ClusterStory {
 
     private boolean haveConverged() {
         List<ClusteredNode> nodes = cluster.nodes();
-        return nodes.stream().allMatch(node -> node.hasBegun() && node.cluster().members().size() == nodes.size())
+        return nodes.stream()
+                        .allMatch(node ->
+                                node.hasBegun() && node.cluster().members().size() == nodes.size())
                 && nodes.stream().map(ClusterOfBrokers::content).distinct().count() == 1;
     }
 

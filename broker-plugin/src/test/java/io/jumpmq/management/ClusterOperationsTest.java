@@ -46,10 +46,13 @@ class ClusterOperationsTest {
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
         NODES.addAll(EmbeddedCluster.start(
-                3, folder, Map.of("cluster.secret_file", folder.resolve("secret").toString(), "cluster.await", "all")));
+                3,
+                folder,
+                Map.of("cluster.secret_file", folder.resolve("secret").toString(), "cluster.await", "all")));
         for (JumpMq node : NODES) {
-            await().untilAsserted(() -> assertThat(Api.of(node).get("cluster").json().findValuesAsText("role"))
-                    .containsExactlyInAnyOrder("leader", "follower", "follower"));
+            await().untilAsserted(
+                            () -> assertThat(Api.of(node).get("cluster").json().findValuesAsText("role"))
+                                    .containsExactlyInAnyOrder("leader", "follower", "follower"));
         }
     }
 
@@ -93,7 +96,8 @@ class ClusterOperationsTest {
 
     private static CommandLineRun run(int node, String line, String input) {
         return CommandLineRun.withInput(
-                input.getBytes(UTF_8), (line + " --uri http://127.0.0.1:" + NODES.get(node).managementPort()).split(" ", -1));
+                input.getBytes(UTF_8),
+                (line + " --uri http://127.0.0.1:" + NODES.get(node).managementPort()).split(" ", -1));
     }
 
     private static CommandLineRun ctl(int node, String line) {
@@ -113,7 +117,8 @@ class ClusterOperationsTest {
             channels.get(i % 3).queueDeclare("q" + i, false, false, false, Map.of());
             channels.get(i % 3).queueBind("q" + i, "orders", "1");
         }
-        List<String> keys = IntStream.range(0, 24_000).mapToObj(i -> "order-" + i).toList();
+        List<String> keys =
+                IntStream.range(0, 24_000).mapToObj(i -> "order-" + i).toList();
         for (int i = 0; i < keys.size(); i++) {
             channels.get(i % 3).basicPublish("orders", keys.get(i), null, new byte[1]);
         }
@@ -195,7 +200,8 @@ class ClusterOperationsTest {
         assertThatThrownBy(() -> connect(drained)).isInstanceOf(IOException.class);
         api(drained).get("health/checks/is-in-service").expect(503);
         api(drained).get("health/checks/ready-to-serve-clients").expect(503);
-        assertThat(get(other, "nodes").path(drained).path("being_drained").asBoolean()).isTrue();
+        assertThat(get(other, "nodes").path(drained).path("being_drained").asBoolean())
+                .isTrue();
         await().until(() -> roles(drained).indexOf("leader"), leader -> leader >= 0 && leader != drained);
         publishConfirmed(other, "at" + drained);
 
@@ -209,11 +215,13 @@ class ClusterOperationsTest {
     void withANodeItsQueuesAreDownAndTheOthersAreCritical() throws Exception {
         assertThat(get(0, "nodes/n1").path("cluster_links"))
                 .hasSize(2)
-                .allMatch(link -> link.at("/unreceived/bytes").isNumber() && link.at("/unflushed/milliseconds").isNumber());
+                .allMatch(link -> link.at("/unreceived/bytes").isNumber()
+                        && link.at("/unflushed/milliseconds").isNumber());
         assertThat(ctl(0, "check_if_node_is_quorum_critical").code()).isZero();
         NODES.remove(2).close();
 
-        await().untilAsserted(() -> assertThat(ctl(0, "check_if_node_is_quorum_critical").err()).contains("1 of 3 voters"));
+        await().untilAsserted(() ->
+                assertThat(ctl(0, "check_if_node_is_quorum_critical").err()).contains("1 of 3 voters"));
         assertThat(ctl(0, "await_online_quorum_plus_one -t 0").code()).isEqualTo(75);
         assertThat(ctl(0, "list_queues name state node").out()).contains("at2\tdown\tn3", "at1\trunning\tn2");
 

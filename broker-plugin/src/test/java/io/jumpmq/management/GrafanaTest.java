@@ -77,6 +77,7 @@ class GrafanaTest {
                 .filteredOn(panel -> panel.path("type").asText().equals("stat"))
                 .isNotEmpty()
                 .allSatisfy(panel -> assertThat(panel.findValuesAsText("expr"))
-                        .allMatch(query -> query.startsWith("jumpmq_ring_epoch") || query.matches("(min|max|sum) \\(.*")));
+                        .allMatch(query ->
+                                query.startsWith("jumpmq_ring_epoch") || query.matches("(min|max|sum) \\(.*")));
     }
 }

@@ -130,7 +130,8 @@ public final class ClusterRecord {
     }
 
     List<Change> forget(NodeId node) {
-        return raising(new Change.MemberRemoved(node), versionsWithout(node).min().orElse(version));
+        return raising(
+                new Change.MemberRemoved(node), versionsWithout(node).min().orElse(version));
     }
 
     private IntStream versionsWithout(NodeId node) {

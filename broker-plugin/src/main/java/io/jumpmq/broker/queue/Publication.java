@@ -61,7 +61,7 @@ public final class Publication implements Sized {
             case ACCEPTED -> ACCEPTED;
             case REFUSED -> REFUSED;
             case UNREACHABLE -> UNREACHABLE;
-                    case UNKNOWN -> UNKNOWN;
+            case UNKNOWN -> UNKNOWN;
         };
         from.send(publisherLoop, answer, this);
     }

@@ -21,8 +21,16 @@ final class ClusterVerbs {
     static void addTo(Map<String, Verb> all) {
         all.put("cluster_status", new Verb("cluster_status", 0, 0, ClusterVerbs::status));
         all.put("join_cluster", new Verb("join_cluster <node@host[:port]>", 1, 1, ClusterVerbs::join));
-        all.put("forget_cluster_node", new Verb("forget_cluster_node <node>", 1, 1, (ctl, arguments) -> remove(ctl, arguments.get(0))));
-        all.put("leave_cluster", new Verb("leave_cluster", 0, 0, (ctl, arguments) -> remove(ctl, Overview.of(ctl).node())));
+        all.put(
+                "forget_cluster_node",
+                new Verb("forget_cluster_node <node>", 1, 1, (ctl, arguments) -> remove(ctl, arguments.get(0))));
+        all.put(
+                "leave_cluster",
+                new Verb(
+                        "leave_cluster",
+                        0,
+                        0,
+                        (ctl, arguments) -> remove(ctl, Overview.of(ctl).node())));
         all.put("transfer_leader", new Verb("transfer_leader <node>", 1, 1, ClusterVerbs::transfer));
         all.put("await_online_nodes", new Verb("await_online_nodes <count>", 1, 1, ClusterVerbs::awaitNodes));
         all.put(
@@ -69,7 +77,8 @@ final class ClusterVerbs {
             document.put("cluster_name", name);
             document.put("disk_nodes", names(nodes));
             document.put("running_nodes", names(running));
-            document.put("members", nodes.stream().map(node -> node.path("cluster")).toList());
+            document.put(
+                    "members", nodes.stream().map(node -> node.path("cluster")).toList());
             document.put("alarms", alarms);
             document.put("partitions", partitions);
             ctl.console().print(MAPPER.valueToTree(document) + "\n");
@@ -126,7 +135,8 @@ final class ClusterVerbs {
         ctl.banner("Removing node " + node + " from the cluster");
         JsonNode belongings = ctl.client().get(ManagementClient.path("cluster", "nodes", node, "belongings"));
         for (JsonNode queue : belongings.path("queues")) {
-            ctl.say("Queue '" + queue.path("name").asText() + "' in virtual host '" + queue.path("vhost").asText() + "' goes with it");
+            ctl.say("Queue '" + queue.path("name").asText() + "' in virtual host '"
+                    + queue.path("vhost").asText() + "' goes with it");
         }
         String note = belongings.path("voting_note").asText();
         if (!note.isEmpty()) {

@@ -1,6 +1,5 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.QueuePlacement;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -11,6 +10,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.cluster.link.LaneAcceptor;

@@ -1,13 +1,12 @@
 package io.jumpmq.cluster.queue;
 
-import java.util.concurrent.atomic.LongAdder;
-import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.HomeCongestion;
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.cluster.link.Links;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /** Another node that is the home of queues, with a link for each loop here. Any thread. */

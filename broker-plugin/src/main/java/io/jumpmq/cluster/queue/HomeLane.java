@@ -1,6 +1,5 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.queue.PublishOutcome;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.loop.Loop;
@@ -10,6 +9,7 @@ import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.ConsumeOutcome;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Publication;
+import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.Settlement;

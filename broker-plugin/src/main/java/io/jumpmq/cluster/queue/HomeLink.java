@@ -1,9 +1,9 @@
 package io.jumpmq.cluster.queue;
 
-import java.util.HashMap;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.cluster.link.Links;
+import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.jumpmq.cluster.queue;
 
-import io.netty.buffer.Unpooled;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.Broker;
@@ -16,6 +15,7 @@ import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.Transfer;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.jumpmq.cluster.queue;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -21,6 +20,7 @@ import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.Transfer;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A queue of another node. Each loop reaches it by its own lane to that node, so that nothing goes through another loop here. */
@@ -29,7 +29,7 @@ final class RemoteQueue implements QueuePort {
     private final long id;
     private final Home home;
     private final UnreachableQueue unreachable;
-    
+
     /** By how many lanes its home has said that it is throttled. */
     private final AtomicInteger throttled = new AtomicInteger();
 

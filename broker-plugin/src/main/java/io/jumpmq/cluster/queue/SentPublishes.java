@@ -1,6 +1,5 @@
 package io.jumpmq.cluster.queue;
 
-import java.util.ArrayDeque;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.Delivery;
@@ -10,6 +9,7 @@ import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.broker.queue.UnackedDeliveries;
 import io.netty.buffer.ByteBuf;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +37,7 @@ final class SentPublishes {
     private final UnackedDeliveries<Sent> open = new UnackedDeliveries<>();
 
     private final UnackedDeliveries.Taker<Sent> accepted;
-    
+
     /** One for each millisecond in which something was sent that has not arrived. */
     private final ArrayDeque<Mark> marks = new ArrayDeque<>();
 

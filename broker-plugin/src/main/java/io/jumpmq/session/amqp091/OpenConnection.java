@@ -1,9 +1,9 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.broker.message.Message;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.session.Admission;
 import io.jumpmq.session.Admitted;

@@ -142,7 +142,8 @@ class OutboxTest {
 
     /** Sends the first batch of a lane, with one message. */
     private void publish(Incarnation meant, long queue) {
-        Message message = new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1]);
+        Message message =
+                new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1]);
         Outbox to = new Outbox(loop, () -> {});
         loop.run(() -> {
             to.open(new TestLane(meant, 1));

@@ -1,17 +1,17 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.value.MessageProperties;
-import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.session.PublisherFlow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.session.ConnectionSettings;
+import io.jumpmq.session.PublisherFlow;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -169,7 +169,9 @@ class HomeCongestionTest {
         PublisherFlow flow = new PublisherFlow(((ConnectionMachine) toFar.machine()).context(), alarms::add);
 
         for (TwoNodes home : List.of(nodes, others, nodes)) {
-            flow.publishing(new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]), new QueuePort[] {home.near.vhost().requireQueue("far").port()});
+            flow.publishing(
+                    new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]),
+                    new QueuePort[] {home.near.vhost().requireQueue("far").port()});
         }
 
         assertThat(flow.pauseMillis()).isEqualTo(PublisherFlow.CONGESTED_MILLIS);

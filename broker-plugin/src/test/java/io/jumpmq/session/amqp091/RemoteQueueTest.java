@@ -1,6 +1,5 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.broker.queue.LinkFigures;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +7,7 @@ import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.broker.queue.QueuePort;
