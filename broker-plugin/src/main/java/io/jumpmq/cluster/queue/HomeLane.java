@@ -98,6 +98,10 @@ final class HomeLane implements LaneHandler {
 
     /** A direct reply; nobody hears what becomes of it. */
     void reply(Message message) {
+        if (publishes.isOverrun()) {
+            home.countDropped(); // As for a client that does not read its replies.
+            return;
+        }
         publishes.write(begin(Order.REPLY, 0), message);
         outbox.end();
     }

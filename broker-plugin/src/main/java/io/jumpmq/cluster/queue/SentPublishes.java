@@ -111,6 +111,11 @@ final class SentPublishes {
         }
     }
 
+    /** Whether far more is on its way than publishers could send, who wait for room: direct replies do not. */
+    boolean isOverrun() {
+        return sentBytes - receivedBytes > 8L * WINDOW_BYTES;
+    }
+
     /** What is not known to have arrived. */
     QueueLag unreceived() {
         return new QueueLag(

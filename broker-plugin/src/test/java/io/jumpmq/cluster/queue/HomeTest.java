@@ -40,6 +40,11 @@ class HomeTest {
 
     private final class RecordingLinks implements Links {
         @Override
+        public long ignored() {
+            return 0;
+        }
+
+        @Override
         public void serve(Service service, LaneAcceptor acceptor) {}
 
         @Override

@@ -109,6 +109,19 @@ class HomeCongestionTest {
     }
 
     @Test
+    void directRepliesDoNotPileUpWithoutBound() {
+        Message reply =
+                new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1 << 20]);
+        nodes.stall();
+        for (int i = 0; i < 32; i++) {
+            assertThat(nodes.reply(reply).dropped()).isZero();
+        }
+        assertThat(nodes.reply(reply).dropped()).isOne();
+        nodes.goOn();
+        assertThat(nodes.reply(reply).dropped()).as("when they have arrived").isOne();
+    }
+
+    @Test
     void aNodesAlarmBlocksThoseWhoPublishToItsQueues() {
         raiseFarAlarm();
         publish(toFar, "far");

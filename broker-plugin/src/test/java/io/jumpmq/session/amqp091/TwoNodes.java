@@ -1,8 +1,11 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.cluster.link.SimulatedLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
@@ -10,7 +13,10 @@ import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.value.FieldTable;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 
 /** Two brokers with one catalog that reach each other's queues. Their links can be cut. */
@@ -22,6 +28,7 @@ final class TwoNodes {
     private final SimulatedNetwork network = new SimulatedNetwork(simulation, new SplittableRandom(1));
     private final SimulatedLinks links = new SimulatedLinks(simulation, network, new SplittableRandom(2));
 
+    private final Map<Integer, ClusterQueues> placements = new HashMap<>();
     final SteppedBroker far;
     final SteppedBroker near;
 
@@ -49,14 +56,14 @@ final class TwoNodes {
 
     /** @param clients the node that its clients seem to be connected to */
     private SteppedBroker node(int place, Incarnation clients, SharedCatalog.Member catalog) {
-        List<ClusterQueues> queues = new ArrayList<>();
         SteppedBroker node = new SteppedBroker(simulation, clients, catalog, loops -> {
-            queues.add(new ClusterQueues(
-                    self(place), loops, List.of(BasicFormat.INSTANCE), links.join(place, self(place))));
-            return queues.get(0);
+            ClusterQueues queues = new ClusterQueues(
+                    self(place), loops, List.of(BasicFormat.INSTANCE), links.join(place, self(place)));
+            placements.put(place, queues);
+            return queues;
         });
         catalog.runOn(node.broker().catalogLoop());
-        queues.get(0).serve(node.broker(), "n" + place);
+        Objects.requireNonNull(placements.get(place)).serve(node.broker(), "n" + place);
         return node;
     }
 
@@ -90,6 +97,14 @@ final class TwoNodes {
     /** A queue at its home. */
     QueuePort queue(String name) {
         return (name.equals("far") ? far : near).vhost().requireQueue(name).port();
+    }
+
+    /** Sends the far node a direct reply. Returns how the link to it stands then. */
+    LinkFigures reply(Message message) {
+        ClusterQueues from = Objects.requireNonNull(placements.get(NEAR));
+        Loop loop = near.broker().loops().get(0);
+        loop.run(() -> from.reply(loop, self(FAR).node(), message));
+        return from.link(self(FAR).node());
     }
 
     int openLanes() {
