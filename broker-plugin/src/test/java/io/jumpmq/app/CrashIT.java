@@ -102,9 +102,6 @@ class CrashIT {
     private final AtomicInteger accepted = new AtomicInteger();
     private int nextNumber;
 
-    /** The option by which the broker's process gets its classes. */
-    private String classes = "-Xshare:auto";
-
     /** Acknowledgements after which something is asked for. */
     private static final int SETTLED_AT_ONCE = 10;
 
@@ -117,7 +114,7 @@ class CrashIT {
         int again = 0;
         int kills = 0;
         boolean inOrder = false;
-        archiveClasses();
+
         for (int round = 0; round <= ROUNDS; round++) {
             try (Broker broker = new Broker()) {
                 again += drain(broker, inOrder, "seed " + SEED + ", after round " + round);
@@ -153,55 +150,31 @@ class CrashIT {
         return round % 8 == 3 || STOPS_ONLY ? End.STOP_UNDER_LOAD : End.KILL;
     }
 
-    /** Classes as a first broker had them in memory: every other one starts in half the time. */
-    private void archiveClasses() throws Exception {
-        Path archive = folder.resolve("classes.jsa");
-        try (Broker broker = new Broker("-XX:ArchiveClassesAtExit=" + archive)) {
-            broker.connect().close();
-            broker.stop();
-        }
-        if (Files.exists(archive)) { // Not every Java makes one.
-            classes = "-XX:SharedArchiveFile=" + archive;
-        }
-    }
-
     /** A broker in a process of its own, on this test's directory. */
     private final class Broker implements AutoCloseable {
         private final Process process;
         private final int port;
 
         Broker() throws IOException {
-            this(classes);
-        }
-
-        Broker(String option) throws IOException {
-            process = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-XX:TieredStopAtLevel=1",
-                            "-XX:+UseSerialGC",
-                            "-Xlog:cds=off",
-                            "-Xlog:cds+dynamic=off",
-                            option,
-                            "-jar",
-                            Path.of("target", "jumpmq.jar").toAbsolutePath().toString(),
-                            "server",
-                            "--host",
-                            "127.0.0.1",
-                            "--port",
-                            "0",
-                            "--management-port",
-                            "none",
-                            "--prometheus-port",
-                            "none",
-                            "--data-dir",
-                            folder.resolve("data").toString(),
-                            "--set",
-                            "jumpmq.store.segment_size=4MiB",
-                            "--set",
-                            "handshake_timeout=60000",
-                            "--set",
-                            "log.console.level=warning")
+            List<String> command = ServerJar.command(List.of());
+            command.addAll(List.of(
+                    "--host",
+                    "127.0.0.1",
+                    "--port",
+                    "0",
+                    "--management-port",
+                    "none",
+                    "--prometheus-port",
+                    "none",
+                    "--data-dir",
+                    folder.resolve("data").toString(),
+                    "--set",
+                    "jumpmq.store.segment_size=4MiB",
+                    "--set",
+                    "handshake_timeout=60000",
+                    "--set",
+                    "log.console.level=warning"));
+            process = new ProcessBuilder(command)
                     .redirectError(ProcessBuilder.Redirect.appendTo(
                             folder.resolve("log").toFile()))
                     .start();

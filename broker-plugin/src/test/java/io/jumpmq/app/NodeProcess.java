@@ -25,6 +25,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node of a cluster as a process of its own, with a directory and ports that it keeps from start to start. */
@@ -56,7 +57,8 @@ final class NodeProcess {
         this.name = name;
         this.folder = folder;
         this.host = host;
-        this.javaOptions = List.of(javaOptions);
+        this.javaOptions =
+                Stream.concat(Stream.of("-Xmx256m"), Stream.of(javaOptions)).toList();
     }
 
     /** None of those that systems give to outgoing connections: one of these might take it before the node does. */
@@ -89,17 +91,8 @@ final class NodeProcess {
 
     /** Starts it with nothing about a cluster but what is said here. */
     NodeProcess startWith(List<String> options) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC"));
-        command.addAll(javaOptions);
+        List<String> command = ServerJar.command(javaOptions);
         command.addAll(List.of(
-                "-cp",
-                System.getProperty("java.class.path"),
-                Main.class.getName(),
-                "server",
                 "--host",
                 host,
                 "--node-name",
