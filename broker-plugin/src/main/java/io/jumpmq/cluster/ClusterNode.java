@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -53,6 +54,9 @@ public final class ClusterNode implements Cluster {
 
     /** So many ticks after it was told, a position is told again, also if it is the same. */
     private static final int QUIET_TICKS = 4;
+
+    /** So long a node that has left waits to hear that its vote is gone: the others may be gone themselves. */
+    private static final long LEAVE_MILLIS = 10_000;
 
     /** A learner that is so close behind has caught up. */
     private static final long CLOSE_ENTRIES = 200;
@@ -251,7 +255,7 @@ public final class ClusterNode implements Cluster {
         public void position(Incarnation node, Peers.Position position) {
             heard.put(node.node(), new Heard(node, position));
             ClusterRecord cluster = log.catalog().cluster();
-            if (cluster.founded() != null && cluster.member(node.node()) == null) {
+            if (cluster.founded() != null && cluster.member(node.node()) == null && !hasVote(node.node())) {
                 peers.tellForgotten(node.node(), log.appliedIndex());
             }
             tellWhoWaits();
@@ -268,21 +272,33 @@ public final class ClusterNode implements Cluster {
         /** Who knows less of the log than this node may not have heard yet that it was let in. */
         @Override
         public void forgotten(long index) {
-            if (log.catalog().cluster().member(self) != null && index >= log.appliedIndex()) {
+            boolean isMember = log.catalog().cluster().member(self) != null;
+            if (isMember && index >= log.appliedIndex()) {
                 log.endMembership();
-                endIfForgotten(log.catalog().cluster());
+                end();
+            } else if (!isMember && wasMember) {
+                end();
             }
         }
     }
 
-    /** The others may be gone before this node has heard that they have agreed to its leaving. */
+    private boolean hasVote(NodeId node) {
+        Engine engine = log.engine();
+        return engine != null && engine.isRunning() && engine.voters().contains(node);
+    }
+
+    /** Who leaves stays until another node says that its vote is gone, too: the last one could not take it away alone. */
     private void endIfForgotten(ClusterRecord cluster) {
         boolean isMember = cluster.member(self) != null;
-        if (wasMember && !isMember) {
-            CompletableFuture<Void> left = leaving;
-            (left == null ? forgotten : left).complete(null);
+        wasMember |= isMember;
+        if (wasMember && !isMember && leaving == null) {
+            end();
         }
-        wasMember = isMember;
+    }
+
+    private void end() {
+        CompletableFuture<Void> left = leaving;
+        (left == null ? forgotten : left).complete(null);
     }
 
     private void applied(long index) {
@@ -530,22 +546,38 @@ public final class ClusterNode implements Cluster {
     public CompletableFuture<Void> forget(NodeId member) {
         if (!member.equals(self)) {
             return propose(new Command.ForgetMember(member));
-        } else if (members().size() == 1) {
-            return CompletableFuture.failedFuture(new IllegalStateException(
-                    "this node is the last one of its cluster: there is nobody whom it could leave it to"));
         }
         String needed = Voting.whyNeeded(self, members());
         if (needed != null) {
             return CompletableFuture.failedFuture(
                     new AmqpException(ReplyCode.PRECONDITION_FAILED, "this node cannot leave: " + needed));
         }
-        CompletableFuture<Void> left = propose(new Command.ForgetMember(self));
+        CompletableFuture<Void> left = new CompletableFuture<>();
         leaving = left;
+        loop.submit(this::leave, left);
         return left.whenComplete((unused, failure) -> {
             if (failure != null) {
                 leaving = null;
             }
         });
+    }
+
+    /** A leader hands over first: it cannot take its own vote away. */
+    @SuppressWarnings("FutureReturnValueIgnored") // Whoever waits is told.
+    private void leave(CompletableFuture<Void> left) {
+        Engine engine = log.engine();
+        Optional<NodeId> successor = engine != null && engine.isLeader() ? successor(engine) : Optional.empty();
+        successor
+                .map(this::transferLeadership)
+                .orElse(CompletableFuture.completedFuture(null))
+                .thenCompose(unused -> propose(new Command.ForgetMember(self)))
+                .whenComplete((unused, failure) -> {
+                    if (failure == null) {
+                        loop.schedule(() -> left.complete(null), LEAVE_MILLIS);
+                    } else {
+                        left.completeExceptionally(failure);
+                    }
+                });
     }
 
     private CompletableFuture<Void> propose(Command command) {
@@ -576,7 +608,13 @@ public final class ClusterNode implements Cluster {
     public CompletableFuture<Void> transferLeadership(NodeId member) {
         CompletableFuture<CompletableFuture<Void>> asked = new CompletableFuture<>();
         loop.submit((NodeId wanted) -> asked.complete(handOver(wanted)), member);
-        return asked.thenCompose(Function.identity());
+        return asked.thenCompose(Function.identity()).exceptionally(failure -> {
+            Throwable why = Objects.requireNonNullElse(failure.getCause(), failure);
+            throw why instanceof AmqpException refusal
+                    ? refusal
+                    : new AmqpException(
+                            ReplyCode.PRECONDITION_FAILED, "the lead was not handed over: " + why.getMessage());
+        });
     }
 
     private CompletableFuture<Void> handOver(NodeId successor) {

@@ -63,6 +63,9 @@ final class Voting {
 
     /** Why the others would have no majority without this node; null: they would have one. */
     static @Nullable String whyNeeded(NodeId node, List<MemberState> members) {
+        if (members.size() == 1) {
+            return "it is the last one of its cluster. Just stop it";
+        }
         List<MemberState> voters = members.stream()
                 .filter(state -> state.role() != MemberState.Role.LEARNER)
                 .filter(state -> !state.member().id().equals(node))

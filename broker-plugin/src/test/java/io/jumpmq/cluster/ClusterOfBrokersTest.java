@@ -15,8 +15,10 @@ import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.ring.RingState;
+import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,6 +29,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three brokers that are a cluster, and what becomes of it. */
 class ClusterOfBrokersTest {
@@ -366,6 +370,27 @@ class ClusterOfBrokersTest {
                         && !roles(other).contains(MemberState.Role.LEARNER));
         leader.crash();
         await(declare(other, "q", FieldTable.EMPTY));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theLastNodeGoesOnAlone(boolean leadersLeave) {
+        List<ClusteredNode> nodes = new ArrayList<>(List.of(first, second, third));
+        while (nodes.size() > 1) {
+            ClusteredNode leader = cluster.leader();
+            ClusteredNode leaving = nodes.stream()
+                    .filter(node -> (node == leader) == leadersLeave)
+                    .findFirst()
+                    .orElseThrow();
+            await(leaving.cluster().forget(leaving.id()));
+            leaving.crash(); // As its process does, as soon as it is answered.
+            nodes.remove(leaving);
+            cluster.run(5_000);
+            await(declare(nodes.get(0), "of " + nodes.size(), FieldTable.EMPTY));
+        }
+        assertThatThrownBy(nodes.get(0).cluster().forget(nodes.get(0).id())::join)
+                .hasCauseInstanceOf(AmqpException.class)
+                .hasMessageContaining("last one");
     }
 
     @Test

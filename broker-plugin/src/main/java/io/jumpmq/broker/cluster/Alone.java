@@ -2,6 +2,8 @@ package io.jumpmq.broker.cluster;
 
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -58,6 +60,7 @@ record Alone(Member member, Incarnation incarnation) implements Cluster {
     }
 
     private static <R> CompletableFuture<R> refused() {
-        return CompletableFuture.failedFuture(new IllegalStateException("this node belongs to no cluster"));
+        return CompletableFuture.failedFuture(
+                new AmqpException(ReplyCode.PRECONDITION_FAILED, "this node belongs to no cluster"));
     }
 }
