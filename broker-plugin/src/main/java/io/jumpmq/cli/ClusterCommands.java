@@ -258,7 +258,7 @@ final class ClusterCommands {
         for (JsonNode ring : all.path("rings")) {
             text.append(String.format(
                     Locale.ROOT,
-                    "Of exchange '%s' in virtual host '%s', %.2f %% of all keys go to other queues from then on.%n",
+                    "Of exchange '%s' in virtual host '%s', they have %.2f %% of all keys, which go to the queues that are left.%n",
                     ring.path("exchange").asText(),
                     ring.path("vhost").asText(),
                     100 * ring.path("share").asDouble()));

@@ -11,10 +11,12 @@ import java.util.List;
 final class ClusterMetrics {
     private final Cluster cluster;
     private final Broker broker;
+    private final Availability availability;
 
-    ClusterMetrics(Cluster cluster, Broker broker) {
-        this.broker = broker;
-        this.cluster = cluster;
+    ClusterMetrics(Node node) {
+        this.broker = node.broker();
+        this.cluster = node.cluster();
+        this.availability = node.availability();
     }
 
     void addTo(MetricFamilies families) {
@@ -25,6 +27,8 @@ final class ClusterMetrics {
                 "Those of them that this node reaches, itself among them",
                 members.stream().filter(MemberState::isReachable).count());
         families.gauge("cluster_quorum", "1 while changes can be agreed on", cluster.hasQuorum() ? 1 : 0);
+        families.gauge(
+                "cluster_drained", "1 while this node is drained for maintenance", availability.isDrained() ? 1 : 0);
         families.gauge("cluster_applied_index", "Up to where this node has applied the log", cluster.appliedIndex());
         families.counter(
                 "cluster_ignored_extensions_total",

@@ -33,7 +33,7 @@ final class Metrics {
         this.objects = new ObjectMetrics(node, statistics);
         this.rings = new RingMetrics(node.broker());
         this.store = new StoreMetrics(node.broker());
-        this.cluster = new ClusterMetrics(node.cluster(), node.broker());
+        this.cluster = new ClusterMetrics(node);
         this.stores = node.dataDirectory() != null;
     }
 

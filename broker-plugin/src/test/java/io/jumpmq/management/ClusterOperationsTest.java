@@ -193,7 +193,11 @@ class ClusterOperationsTest {
         int drained = await().until(() -> roles(0).indexOf("leader"), leader -> leader >= 0);
         int other = (drained + 1) % 3;
         assertThat(ctl(drained, "await_online_quorum_plus_one").code()).isZero();
-        assertThat(ctl(drained, "drain").code()).isZero();
+        assertThat(ctl(other, "-n n" + (drained + 1) + " drain").code()).isEqualTo(64);
+        assertThat(ctl(drained, "-n n" + (drained + 1) + " drain").code()).isZero();
+        assertThat(ctl(other, "cluster_status").out()).containsOnlyOnce("drained for maintenance");
+        assertThat(Scrape.of(NODES.get(drained).prometheusPort(), "/metrics").value("jumpmq_cluster_drained", Map.of()))
+                .isOne();
 
         await().until(() -> !channels.get(drained).isOpen());
         assertThat(channels.get(drained).getCloseReason()).hasMessageContaining("drained for maintenance");
@@ -225,6 +229,11 @@ class ClusterOperationsTest {
         assertThat(ctl(0, "await_online_quorum_plus_one -t 0").code()).isEqualTo(75);
         assertThat(ctl(0, "list_queues name state node").out()).contains("at2\tdown\tn3", "at1\trunning\tn2");
 
+        assertThat(ctl(0, "list_queues --local name").out()).contains("at0").doesNotContain("at1", "at2");
+        assertThat(ctl(0, "list_queues --online name").out())
+                .contains("at0", "at1")
+                .doesNotContain("at2");
+        assertThat(ctl(0, "list_queues --offline name").out()).contains("at2").doesNotContain("at0", "at1");
         Channel unconfirmed = channels.get(0).getConnection().createChannel();
         await().untilAsserted(() -> {
             unconfirmed.basicPublish("", "at2", null, new byte[1]);

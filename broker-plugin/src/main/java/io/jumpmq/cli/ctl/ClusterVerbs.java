@@ -103,7 +103,8 @@ final class ClusterVerbs {
         JsonNode member = node.path("cluster");
         return node.path("name").asText() + ": " + member.path("role").asText()
                 + ", applied index " + member.path("applied_index").asText("?")
-                + ", incarnation " + member.path("incarnation").asText("?");
+                + ", incarnation " + member.path("incarnation").asText("?")
+                + (node.path("being_drained").asBoolean() ? ", drained for maintenance" : "");
     }
 
     private static String versions(Overview overview, List<JsonNode> running) {

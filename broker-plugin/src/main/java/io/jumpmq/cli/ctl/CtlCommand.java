@@ -86,7 +86,7 @@ public final class CtlCommand implements Callable<Integer> {
     @Option(
             names = {"-n", "--node"},
             paramLabel = "NODE",
-            description = "Has no meaning here: --uri says which broker.")
+            description = "--uri says which broker; naming another node of its cluster here is refused.")
     private @Nullable String node;
 
     @Option(
@@ -129,10 +129,14 @@ public final class CtlCommand implements Callable<Integer> {
     @Option(names = "--limit", paramLabel = "N", description = "Close at most so many connections. Default: all.")
     int limit;
 
-    @Option(
-            names = {"--online", "--offline", "--local"},
-            description = "Of one node all queues are online and local, none is offline.")
-    private boolean where;
+    @Option(names = "--online", description = "Only queues whose home can be reached.")
+    boolean online;
+
+    @Option(names = "--offline", description = "Only queues that are down.")
+    boolean offline;
+
+    @Option(names = "--local", description = "Only queues at home on the node that is asked.")
+    boolean local;
 
     /** The verbs, for completion. */
     static final class Names implements Iterable<String> {
@@ -163,6 +167,7 @@ public final class CtlCommand implements Callable<Integer> {
             }
             requireFormatter();
             known.requireArguments(arguments);
+            requireNoOtherNode();
             known.action().run(this, arguments);
             return 0;
         } catch (CtlException e) {
@@ -175,6 +180,25 @@ public final class CtlCommand implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             error("Error (argument validation): " + e.getMessage());
             return CtlException.USAGE;
+        }
+    }
+
+    /** A script for RabbitMQ must not drain or stop one node while it means another. */
+    private void requireNoOtherNode() {
+        if (node == null) {
+            return;
+        }
+        JsonNode cluster;
+        try {
+            cluster = client().get(ManagementClient.path("cluster"));
+        } catch (ManagementException e) {
+            return; // The verb may wait for the broker, or start it; else it says what is wrong.
+        }
+        String asked = cluster.path("node").asText();
+        if (!node.equals(asked)
+                && cluster.path("nodes").findValuesAsText("name").contains(node)) {
+            throw CtlException.usage(
+                    "this would go to node " + asked + ", not to " + node + ": name that one's HTTP API with --uri");
         }
     }
 

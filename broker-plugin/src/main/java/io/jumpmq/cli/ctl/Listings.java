@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 
 /** The verbs that list: which resource, which columns, and what these are called there. */
 final class Listings {
@@ -57,10 +58,24 @@ final class Listings {
 
         private Rows rows(CtlCommand ctl, List<String> arguments, List<String> shown) {
             List<List<JsonNode>> rows = new ArrayList<>();
+            Predicate<JsonNode> isWanted = wanted(ctl);
             for (JsonNode item : ctl.client().get(path.apply(ctl.vhost, arguments))) {
-                rows.add(shown.stream().map(column -> value(item, column)).toList());
+                if (isWanted.test(item)) {
+                    rows.add(shown.stream().map(column -> value(item, column)).toList());
+                }
             }
             return new Rows(shown, rows);
+        }
+
+        /** By --local, --online and --offline. */
+        private static Predicate<JsonNode> wanted(CtlCommand ctl) {
+            if (ctl.local) {
+                JsonNode asked =
+                        ctl.client().get(ManagementClient.path("cluster")).path("node");
+                return item -> item.path("node").equals(asked);
+            }
+            return item ->
+                    ctl.online == ctl.offline || item.path("state").asText().equals("down") == ctl.offline;
         }
 
         /** Columns may stand together behind commas. */
