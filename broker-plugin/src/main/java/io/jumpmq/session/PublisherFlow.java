@@ -18,6 +18,9 @@ public final class PublisherFlow {
     /** How long a connection waits before it asks again whether the broker can take more. */
     public static final long CONGESTED_MILLIS = 20;
 
+    /** So much may go to homes that are only busy: else who publishes little would seldom find room that others have not taken. */
+    private static final long MAX_AHEAD_BYTES = 64 << 10;
+
     /** For so long after it was throttled a connection's state is "flow". */
     private static final long FLOW_MILLIS = 1_000;
 
@@ -37,6 +40,9 @@ public final class PublisherFlow {
     private long throttledBytes;
 
     private long throttledMillis;
+
+    /** Published to congested homes since it last waited for them. */
+    private long aheadBytes;
 
     /** Queues of other nodes that it published to while their homes were congested, until that is over. */
     private final Set<QueuePort> congested = new LinkedHashSet<>();
@@ -78,13 +84,21 @@ public final class PublisherFlow {
             throttled |= queue.isThrottled();
             if (queue.isHere()) {
                 isHere = true;
-            } else if (queue.congestion() != null) {
+            } else if (hasToWait(queue.congestion(), message)) {
                 congested.add(queue);
             }
         }
         throttledBytes += throttled ? message.footprint() : 0;
         publishesHere |= isHere;
         waits |= isHere && congestion.isAlarm();
+    }
+
+    private boolean hasToWait(@Nullable HomeCongestion there, Message message) {
+        if (there == null) {
+            return false;
+        }
+        aheadBytes += message.footprint();
+        return !there.alarm().isEmpty() || aheadBytes > MAX_AHEAD_BYTES;
     }
 
     /** How long it must not be read now, in milliseconds; its client is told when an alarm begins and ends. */
@@ -119,6 +133,9 @@ public final class PublisherFlow {
             } else if (worst == null || worst.alarm().isEmpty()) {
                 worst = there;
             }
+        }
+        if (worst == null) {
+            aheadBytes = 0;
         }
         return worst;
     }

@@ -90,7 +90,7 @@ final class RemoteQueue implements QueuePort {
 
     @Override
     public boolean isThrottled() {
-        return throttled.get() > 0 || home.congestion() != null;
+        return throttled.get() > 0;
     }
 
     /** So many lanes more say that it is throttled, or fewer. */
@@ -100,7 +100,7 @@ final class RemoteQueue implements QueuePort {
 
     @Override
     public @Nullable HomeCongestion congestion() {
-        return home.congestion();
+        return isClosed ? null : home.congestion();
     }
 
     @Override

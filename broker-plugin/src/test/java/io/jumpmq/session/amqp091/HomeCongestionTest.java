@@ -59,9 +59,13 @@ class HomeCongestionTest {
     }
 
     private static void publish(SteppedClient client, String queue) {
+        publish(client, queue, BODY_BYTES);
+    }
+
+    private static void publish(SteppedClient client, String queue, int bodyBytes) {
         tell(client, out -> {
             FrameWriter.method(out, 1, new Method.BasicPublish("", queue, false, false));
-            FrameWriter.content(out, 1, new byte[] {0, 0}, new byte[BODY_BYTES], 131_072);
+            FrameWriter.content(out, 1, new byte[] {0, 0}, new byte[bodyBytes], 131_072);
         });
     }
 
@@ -106,6 +110,28 @@ class HomeCongestionTest {
         toFar.ask();
         assertThat(toFar.pauseMillis()).isZero();
         assertThat(publishMany(toFar, "far")).isEqualTo(MANY);
+    }
+
+    @Test
+    void whoPublishesLittleGoesOnForAWhileWhenOthersHaveTakenTheRoom() {
+        nodes.stall();
+        publishMany(toFar, "far");
+        int count = 0;
+        for (; count < MANY && toNear.pauseMillis() == 0; count++) {
+            publish(toNear, "far", 1_000);
+        }
+        assertThat(count).isBetween(50, 65);
+        nodes.goOn();
+    }
+
+    @Test
+    void nobodyWaitsForANodeThatHasHisQueueNoMore() {
+        raiseFarAlarm();
+        publish(toFar, "far");
+        assertThat(toFar.pauseMillis()).isPositive();
+        nodes.delete("far", nodes.near);
+        toFar.ask();
+        assertThat(toFar.pauseMillis()).isZero();
     }
 
     @Test
