@@ -133,6 +133,9 @@ final class BrokerStory {
 
         int returns;
 
+        /** For so long an alarm may have kept it from its queue, where its time begins. */
+        long heldMillis;
+
         @Nullable Client holder;
 
         Copy(Kind queue, String name, boolean persistent, long expiresAtMillis) {
@@ -399,7 +402,9 @@ final class BrokerStory {
                     .as("%s is there though it was acknowledged before a stop in order", what)
                     .isFalse();
             if (copy.expiresAtMillis < Long.MAX_VALUE) {
-                assertThat(one.expiresAtMillis()).as("when %s expires", what).isEqualTo(copy.expiresAtMillis);
+                assertThat(one.expiresAtMillis())
+                        .as("when %s expires", what)
+                        .isBetween(copy.expiresAtMillis, copy.expiresAtMillis + copy.heldMillis);
             }
             String publisher = name.substring(0, name.lastIndexOf('.'));
             int number = Integer.parseInt(name.substring(name.lastIndexOf('.') + 1));
@@ -537,6 +542,7 @@ final class BrokerStory {
 
     private void advance(long millis) {
         settle();
+        clients.forEach(client -> client.waitFor(millis));
         nowMillis += millis;
         node.advance(millis);
         hear();
@@ -727,6 +733,14 @@ final class BrokerStory {
                 default -> random.nextInt(600);
             };
             peer.publish(channel, exchange, key, properties, body(name, size));
+        }
+
+        void waitFor(long millis) {
+            if (peer.isHeldByAlarm()) {
+                Stream.concat(unconfirmed.values().stream(), committing.stream())
+                        .flatMap(List::stream)
+                        .forEach(copy -> copy.heldMillis += millis);
+            }
         }
 
         private long expiry(Kind kind) {
@@ -990,7 +1004,7 @@ final class BrokerStory {
             Set<Copy> all = drained;
             if (all != null) {
                 assertThat(all.add(copy) || dead).as("%s comes once", copy).isTrue();
-                assertThat(copy.expiresAtMillis > nowMillis || dead)
+                assertThat(copy.expiresAtMillis > nowMillis - copy.heldMillis || dead)
                         .as("%s has not expired", copy)
                         .isTrue();
             }
