@@ -10,6 +10,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,6 +38,8 @@ import picocli.CommandLine.Parameters;
         })
 @SuppressWarnings("UnusedVariable") // Options that scripts give and that mean nothing here have to be taken.
 public final class CtlCommand implements Callable<Integer> {
+    private static final long POLL_MILLIS = 200;
+
     private final Console console;
 
     @Parameters(
@@ -245,6 +248,24 @@ public final class CtlCommand implements Callable<Integer> {
             if (!e.isNotFound()) {
                 throw e;
             }
+        }
+    }
+
+    /** Asks until the broker is there and answers anything but 503, as a check does that fails; for --timeout at most. */
+    void await(Runnable request) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
+        while (true) {
+            try {
+                request.run();
+                return;
+            } catch (ManagementException e) {
+                if (e.status() != ManagementException.NO_ANSWER && e.status() != ManagementException.STOPPED) {
+                    throw e;
+                } else if (System.nanoTime() - deadline > 0) {
+                    throw new CtlException(CtlException.TIMEOUT, "Error:\n" + e.getMessage());
+                }
+            }
+            Thread.sleep(POLL_MILLIS);
         }
     }
 

@@ -3,15 +3,12 @@ package io.jumpmq.cli.ctl;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.jumpmq.cli.http.ManagementClient;
-import io.jumpmq.cli.http.ManagementException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** The verbs that tell how the node is. */
 final class StatusVerbs {
     private static final ObjectMapper MAPPER = new ObjectMapper();
-    private static final long POLL_MILLIS = 250;
 
     private StatusVerbs() {}
 
@@ -70,20 +67,7 @@ final class StatusVerbs {
     }
 
     private static void awaitStartup(CtlCommand ctl, List<String> arguments) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ctl.timeoutSeconds);
-        while (true) {
-            try {
-                Overview.of(ctl);
-                return;
-            } catch (ManagementException e) {
-                if (e.status() != ManagementException.NO_ANSWER && e.status() != ManagementException.STOPPED) {
-                    throw e;
-                } else if (System.nanoTime() - deadline > 0) {
-                    throw new CtlException(CtlException.TIMEOUT, "Error:\n" + e.getMessage());
-                }
-            }
-            Thread.sleep(POLL_MILLIS);
-        }
+        ctl.await(() -> Overview.of(ctl));
     }
 
     private static void listeners(CtlCommand ctl, List<String> arguments) {

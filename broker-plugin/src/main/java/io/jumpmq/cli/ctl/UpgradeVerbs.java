@@ -1,14 +1,11 @@
 package io.jumpmq.cli.ctl;
 
 import io.jumpmq.cli.http.ManagementClient;
-import io.jumpmq.cli.http.ManagementException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** The verbs of rabbitmq-upgrade: for restarting one node after the other. */
 final class UpgradeVerbs {
-    private static final long POLL_MILLIS = 250;
 
     private UpgradeVerbs() {}
 
@@ -34,20 +31,6 @@ final class UpgradeVerbs {
 
     private static void awaitQuorumPlusOne(CtlCommand ctl, List<String> arguments) throws InterruptedException {
         ctl.banner("Will wait for a quorum + 1 of nodes to be online for " + ctl.timeoutSeconds + " seconds...");
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ctl.timeoutSeconds);
-        while (true) {
-            try {
-                ctl.client().get(ManagementClient.path("health", "checks", "node-is-quorum-critical"));
-                return;
-            } catch (ManagementException e) {
-                if (!e.document().path("status").asText().equals("failed")) {
-                    throw e;
-                }
-                if (System.nanoTime() - deadline > 0) {
-                    throw new CtlException(CtlException.TIMEOUT, "Error:\n" + e.getMessage());
-                }
-            }
-            Thread.sleep(POLL_MILLIS);
-        }
+        ctl.await(() -> ctl.client().get(ManagementClient.path("health", "checks", "node-is-quorum-critical")));
     }
 }
