@@ -130,9 +130,10 @@ public final class EventLoops implements AutoCloseable {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         for (int hop = 0; hop < hops; hop++) {
             CountDownLatch done = new CountDownLatch(byExecutor.size());
-            // Behind what the thread has to do, then behind what the loop has.
-            byExecutor.forEach((thread, loop) ->
-                    thread.execute(() -> loop.submit((CountDownLatch latch) -> latch.countDown(), done)));
+            // Behind what the thread has to do, then behind what the loop has, and once its turn has handed over what
+            // it sent.
+            byExecutor.forEach((thread, loop) -> thread.execute(
+                    () -> loop.submit((CountDownLatch latch) -> loop.atTurnEnd(latch::countDown), done)));
             try {
                 if (!done.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
                     return false;
