@@ -115,6 +115,7 @@ class NettyLinksTest {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
         int count = 300;
+        int window = 90; // The other end echoes without waiting: it must never have more than a link holds.
         class Flood extends Listener {
             int sent;
             final AtomicInteger received = new AtomicInteger();
@@ -124,6 +125,9 @@ class NettyLinksTest {
             public void received(ByteBuf message) {
                 if (message.readableBytes() > 100) {
                     assertThat(message.readInt()).isEqualTo(received.getAndIncrement());
+                    if (sent - received.get() == window - 1) {
+                        pour();
+                    }
                 } else {
                     pour();
                 }
@@ -136,7 +140,7 @@ class NettyLinksTest {
 
             private void pour() {
                 Lane to = lane;
-                while (to != null && sent < count && to.isWritable()) {
+                while (to != null && sent < Math.min(count, received.get() + window) && to.isWritable()) {
                     int size = sent % 3 == 0 ? Lane.MAX_MESSAGE_BYTES : 1_000;
                     to.send(Unpooled.buffer(size).writeInt(sent++).writeZero(size - 4));
                     mostUnsent = Math.max(mostUnsent, to.unsentBytes());
