@@ -3,7 +3,7 @@
 #
 #   [BROKER=rabbitmq] [TRANSIENT=600000] [PERSISTENT=150000] cluster.sh [ROUNDS]
 #
-# 48 queues of one ring are at home on the first node. The first rounds warm up.
+# 48 queues of one ring are at home on the first node. Publishers want confirms, or RabbitMQ may drop what they sent last. The first rounds warm up.
 rounds=${1:-7}
 . "$(dirname "$0")/brokers.sh"
 transient=${TRANSIENT:-600000}
@@ -51,10 +51,10 @@ if is_jumpmq; then
 fi
 for round in $(seq "$rounds"); do
     echo "round $round, µs of CPU per message"
-    ! is_jumpmq || echo "  transient, a node on its own    $(cost fast $alone $alone "$transient")"
-    echo "  transient                       $(cost fast 1 1 "$transient")"
-    echo "  published at another node       $(cost fast 2 1 "$transient")"
-    echo "  consumed at another node        $(cost fast 1 2 "$transient")"
+    ! is_jumpmq || echo "  transient, a node on its own    $(cost fast $alone $alone "$transient" -c 2000)"
+    echo "  transient                       $(cost fast 1 1 "$transient" -c 2000)"
+    echo "  published at another node       $(cost fast 2 1 "$transient" -c 2000)"
+    echo "  consumed at another node        $(cost fast 1 2 "$transient" -c 2000)"
     echo "  persistent, confirmed           $(cost kept 1 1 "$persistent" -f persistent -c 2000)"
     echo "  published at another node       $(cost kept 2 1 "$persistent" -f persistent -c 2000)"
     echo "  confirm p50 at 1,000/s, µs      $(confirm_p50 1)"
