@@ -182,8 +182,13 @@ public final class ClusterNode implements Cluster {
                 wiring.recorder::hasRoom,
                 commitsPerSnapshot,
                 peers::send,
-                log::leaderChanged,
+                this::leaderChanged,
                 wiring.random);
+    }
+
+    private void leaderChanged() {
+        log.leaderChanged();
+        loop.atTurnEnd(this::describe);
     }
 
     private void begin(Function<CatalogReplica, Engine> engine) {
@@ -238,6 +243,11 @@ public final class ClusterNode implements Cluster {
     // What others say.
 
     private final class Incoming implements Peers.Listener {
+        @Override
+        public void reachabilityChanged() {
+            describe();
+        }
+
         @Override
         public void engine(RaftMessage message) {
             Engine engine = log.engine();
@@ -303,6 +313,11 @@ public final class ClusterNode implements Cluster {
 
     private void applied(long index) {
         appliedIndex = index;
+        ClusterRecord cluster = log.catalog().cluster();
+        if (!stopped && cluster.members().size() != states.size()) {
+            others(cluster).forEach(peers::follow);
+            describe();
+        }
         if (!watchers.isEmpty()) {
             watchers.removeIf(watcher -> {
                 boolean isThere = index >= watcher.index;
@@ -336,14 +351,10 @@ public final class ClusterNode implements Cluster {
         heard.keySet().retainAll(others);
         countOthers();
         Engine engine = log.engine();
-        if (engine != null && engine.isRunning()) {
-            if (engine.isLeader()) {
-                lead(engine, cluster);
-            }
-            describe(engine.leader(), engine.voters(), cluster);
-        } else {
-            describe(null, List.of(), cluster);
+        if (engine != null && engine.isRunning() && engine.isLeader()) {
+            lead(engine, cluster);
         }
+        describe();
         introduce(cluster);
     }
 
@@ -444,12 +455,18 @@ public final class ClusterNode implements Cluster {
                 : log.alarm();
     }
 
-    private void describe(@Nullable NodeId leader, Collection<NodeId> voters, ClusterRecord cluster) {
+    /** For other threads, which go by it: as soon as members, their lanes or their leader change, and with each tick. */
+    private void describe() {
+        Engine engine = log.engine();
+        if (engine == null || stopped) {
+            return;
+        }
+        NodeId leader = engine.leader();
+        Collection<NodeId> voters = engine.isRunning() ? engine.committedVoters() : List.of();
         hasQuorum = log.whyNot() == null && leader != null;
         isInMinority = log.isWithoutLeader() || !log.alarm().isEmpty();
         List<MemberState> all = new ArrayList<>();
-        for (Member member : cluster.members()) {
-            MemberState.Role role = member.id().equals(leader)
+        for (Member member : log.catalog().cluster().members()) { MemberState.Role role = member.id().equals(leader)
                     ? MemberState.Role.LEADER
                     : voters.contains(member.id()) ? MemberState.Role.FOLLOWER : MemberState.Role.LEARNER;
             all.add(member.id().equals(self) ? describeSelf(member, role) : describe(member, role));

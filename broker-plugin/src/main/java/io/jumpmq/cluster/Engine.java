@@ -277,6 +277,11 @@ final class Engine implements RaftNodeExecutor, Transport {
         return nodes(node.getEffectiveMembers().getMembers());
     }
 
+    /** Without a change that is under way. */
+    Collection<NodeId> committedVoters() {
+        return nodes(node.getCommittedMembers().getVotingMembers());
+    }
+
     Collection<NodeId> voters() {
         RaftGroupMembers members = node.getEffectiveMembers();
         return nodes(members.getVotingMembers());

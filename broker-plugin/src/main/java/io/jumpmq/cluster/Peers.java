@@ -50,6 +50,9 @@ final class Peers {
 
         /** As of this entry of the log, this node is no member of the cluster: or not yet. */
         void forgotten(long index);
+
+        /** A lane was opened or lost. */
+        void reachabilityChanged();
     }
 
     /**
@@ -97,7 +100,8 @@ final class Peers {
         others.forEach(this::follow);
     }
 
-    private void follow(NodeId other) {
+    /** From now on, this is one of the others. */
+    void follow(NodeId other) {
         peers.computeIfAbsent(other, Outgoing::new);
     }
 
@@ -182,6 +186,7 @@ final class Peers {
         @Override
         public void opened(Lane lane) {
             open = lane;
+ loop.atTurnEnd(listener::reachabilityChanged);
         }
 
         @Override
@@ -195,6 +200,7 @@ final class Peers {
         @Override
         public void closed(String reason) {
             open = null;
+ loop.atTurnEnd(listener::reachabilityChanged);
         }
     }
 

@@ -1,5 +1,8 @@
 package io.jumpmq.app;
 
+import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import java.time.Duration;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.jumpmq.config.Settings;
@@ -21,7 +24,7 @@ public final class EmbeddedCluster {
     private EmbeddedCluster() {}
 
     /**
-     * Starts n1, n2, …, each of which has its directory in {@code folder}.
+     * Starts n1, n2, …, each of which has its directory in {@code folder}, and waits until all reach each other and have votes.
      *
      * @param settings by which they know each other, and what else they are to have in common
      */
@@ -45,16 +48,26 @@ public final class EmbeddedCluster {
                     .cluster(Objects.requireNonNull(ClusterSettings.of(all.build(), Map.of(), null, name)))
                     .start());
         }
+        for (JumpMq node : nodes) {
+            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(status(node).path("nodes"))
+                    .hasSize(count)
+                    .allMatch(member -> member.path("reachable").asBoolean() && member.hasNonNull("incarnation"))
+                    .noneMatch(member -> member.path("role").asText().equals("learner")));
+        }
         return nodes;
     }
 
-    /** Where the others find a node. */
-    static String address(JumpMq node) throws IOException {
+    private static JsonNode status(JumpMq node) throws IOException {
         URLConnection api = URI.create("http://127.0.0.1:" + node.managementPort() + "/api/cluster")
                 .toURL()
                 .openConnection();
         api.setRequestProperty("Authorization", "Basic " + Base64.getEncoder().encodeToString(GUEST));
-        JsonNode status = MAPPER.readTree(api.getInputStream());
+        return MAPPER.readTree(api.getInputStream());
+    }
+
+    /** Where the others find a node. */
+    static String address(JumpMq node) throws IOException {
+        JsonNode status = status(node);
         for (JsonNode member : status.path("nodes")) {
             if (member.path("name").equals(status.path("node"))) {
                 return member.path("address").asText();

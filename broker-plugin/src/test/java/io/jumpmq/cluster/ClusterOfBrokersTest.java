@@ -110,6 +110,18 @@ class ClusterOfBrokersTest {
     }
 
     @Test
+    void whoHasJoinedKnowsAllAndIsKnownBeforeTheNextTick() throws IOException {
+        for (int size = 4; size <= 6; size++) {
+            cluster.run(170); // Each at another time between two ticks.
+            ClusteredNode joiner = cluster.add();
+            cluster.await("it has begun", 20_000, joiner::hasBegun);
+            assertThat(joiner.cluster().members()).hasSize(size);
+            assertThat(joiner.cluster().hasQuorum()).isTrue();
+            assertThat(first.cluster().members()).hasSize(size).allMatch(MemberState::isReachable);
+        }
+    }
+
+    @Test
     void whatIsAskedForAnywhereIsEverywhere() {
         await(declare(second, "q2", FieldTable.EMPTY));
         await(declare(third, "q3", FieldTable.EMPTY));
