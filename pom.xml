@@ -32,6 +32,8 @@
     <warnings>-Werror</warnings>
     <!-- Tests tagged "long" run with -Plong. -->
     <excluded.tests>long</excluded.tests>
+    <short.tests.tier>1</short.tests.tier>
+    <test.compiler />
 
     <amqp-client.version>5.37.0</amqp-client.version>
     <archunit.version>1.5.0</archunit.version>
@@ -362,15 +364,14 @@
           <configuration>
             <trimStackTrace>false</trimStackTrace>
             <excludedGroups>${excluded.tests}</excludedGroups>
-            <argLine>-Xmx2g -XX:+UseParallelGC</argLine>
+            <argLine>-Xmx2g -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler}</argLine>
           </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>${failsafe-plugin.version}</version>
           <configuration>
-            <!-- Most of them wait for processes that were killed or cut off. -->
-            <forkCount>2</forkCount>
+            <argLine>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler}</argLine>
           </configuration>
           <executions>
             <execution>
@@ -441,6 +442,7 @@
       <id>long</id>
       <properties>
         <excluded.tests>none</excluded.tests>
+        <short.tests.tier>4</short.tests.tier>
       </properties>
     </profile>
   </profiles>

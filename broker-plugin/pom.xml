@@ -14,6 +14,9 @@
 
   <properties>
     <jumpmq.jar>${project.build.directory}/jumpmq.jar</jumpmq.jar>
+    <!-- Most tests wait for sockets and processes, and run much code a few times: the second compiler would take half of the CPU. -->
+    <forkCount>2</forkCount>
+    <test.compiler>-XX:TieredStopAtLevel=${short.tests.tier}</test.compiler>
   </properties>
 
   <!-- What only the command line needs is optional: an application that embeds the broker is spared it. -->

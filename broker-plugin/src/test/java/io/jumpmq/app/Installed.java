@@ -8,12 +8,13 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /** Which of other people's clients this machine has. With {@code -Dclients.required=true} one that is missing is a failure. */
-final class Installed {
+public final class Installed {
     private static final long PATIENCE_SECONDS = 90;
 
     private Installed() {}
 
-    static String python() {
+    /** The one that has the system's packages. */
+    public static String python() {
         return Files.isExecutable(Path.of("/usr/bin/python3")) ? "/usr/bin/python3" : "python3";
     }
 
@@ -33,7 +34,7 @@ final class Installed {
     }
 
     /** For what was tried in another way. */
-    static boolean has(String what, boolean there) {
+    public static boolean has(String what, boolean there) {
         if (!there && Boolean.getBoolean("clients.required")) {
             fail("install " + what);
         }

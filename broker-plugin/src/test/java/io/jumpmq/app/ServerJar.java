@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** How tests start many servers: with classes as a first one had them in memory, which takes half the time. */
-final class ServerJar {
+public final class ServerJar {
     private static final Path JAR = Path.of("target", "jumpmq.jar").toAbsolutePath();
 
     /** What Java is told of an archive; empty: no server has started yet. */
@@ -17,7 +17,7 @@ final class ServerJar {
     private ServerJar() {}
 
     /** The command, up to the server's own options. */
-    static synchronized List<String> command(List<String> javaOptions) throws IOException {
+    public static synchronized List<String> command(List<String> javaOptions) throws IOException {
         if (classes.isEmpty()) {
             archiveClasses();
         }

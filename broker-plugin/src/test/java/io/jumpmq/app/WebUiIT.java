@@ -1,7 +1,6 @@
 package io.jumpmq.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.Channel;
@@ -26,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dclients.required=true}: then it fails.
  */
 class WebUiIT {
-    private static final boolean REQUIRED = Boolean.getBoolean("clients.required");
+
     private static final long PATIENCE_SECONDS = 180;
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium");
     private static final Path MODULES = Path.of(System.getProperty("clients.node.modules", "target/node_modules"))
@@ -43,10 +42,9 @@ class WebUiIT {
         boolean there = Files.isExecutable(CHROMIUM)
                 && Files.isDirectory(MODULES.resolve("playwright-core"))
                 && node("--version") == 0;
-        if (!there && REQUIRED) {
-            fail("install Node.js, " + CHROMIUM + ", and playwright-core into " + MODULES);
-        }
-        assumeTrue(there, "not installed: Node.js, Chromium or playwright-core");
+        assumeTrue(
+                Installed.has("Node.js, " + CHROMIUM + ", and playwright-core into " + MODULES, there),
+                "not installed: Node.js, Chromium or playwright-core");
     }
 
     /** Runs Node.js to its end: its exit value, or -1 when there is none. */

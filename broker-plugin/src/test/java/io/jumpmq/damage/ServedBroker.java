@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.app.ServerJar;
 import io.jumpmq.store.StoreSettings;
 import io.jumpmq.store.StoreSettings.OnDamage;
 import java.io.BufferedReader;
@@ -20,7 +21,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -94,14 +94,8 @@ final class ServedBroker implements AutoCloseable {
     /** The jar, in a process of its own. Its log goes to a file beside the directory. */
     static ServedBroker process(Path directory, String... settings) throws IOException, RefusedException {
         Path log = directory.resolveSibling(directory.getFileName() + ".log");
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-Xshare:auto",
-                "-jar",
-                Path.of("target", "jumpmq.jar").toAbsolutePath().toString()));
-        command.addAll(List.of("server", "--host", "127.0.0.1", "--port", "0", "--management-port", "0"));
+        List<String> command = ServerJar.command(List.of());
+        command.addAll(List.of("--host", "127.0.0.1", "--port", "0", "--management-port", "0"));
         command.addAll(List.of("--prometheus-port", "none", "--data-dir", directory.toString()));
         command.addAll(List.of("--set", "jumpmq.store.segment_size=4MiB", "--set", "log.console.level=warning"));
         for (String setting : settings) {

@@ -1,11 +1,11 @@
 package io.jumpmq.management;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Connection;
+import io.jumpmq.app.Installed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * real RabbitMQ.
  */
 class RabbitMqAdminIT {
-    private static final boolean REQUIRED = Boolean.getBoolean("clients.required");
+
     private static final Path INSTALLED = Path.of("/usr/lib/rabbitmq/lib");
     private static final long PATIENCE_SECONDS = 60;
 
@@ -44,10 +44,9 @@ class RabbitMqAdminIT {
     @BeforeEach
     void findScript() throws Exception {
         script = installed();
-        if (script == null && REQUIRED) {
-            fail("install RabbitMQ with its management plugin: it brings rabbitmqadmin");
-        }
-        assumeTrue(script != null, "not installed: rabbitmqadmin");
+        assumeTrue(
+                Installed.has("RabbitMQ with its management plugin: it brings rabbitmqadmin", script != null),
+                "not installed: rabbitmqadmin");
         run("declare", "vhost", "name=" + vhost);
     }
 
@@ -71,7 +70,7 @@ class RabbitMqAdminIT {
 
     private Outcome outcome(String... arguments) throws Exception {
         List<String> command = new ArrayList<>(List.of(
-                Files.isExecutable(Path.of("/usr/bin/python3")) ? "/usr/bin/python3" : "python3",
+                Installed.python(),
                 String.valueOf(script),
                 "--host=" + api.base().getHost(),
                 "--port=" + api.base().getPort()));
