@@ -88,7 +88,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     private final Receiver<Runnable> run = this::onRun;
     private final Receiver<Get> get = this::onGet;
     private final Receiver<Loaded> load = this::onLoaded;
-    private final Receiver<Long> durable = this::onDurable;
+
     private final DeadLetterDeliveries deliveries;
 
     /** By their numbers. Any thread; the queue knows those of them that it has taken on. */
@@ -392,7 +392,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public void durable(long position) {
-        home.submit(durable, position);
+        core.durable(position);
     }
 
     @Override
@@ -515,10 +515,6 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         if (nowThrottled != throttled) {
             throttled = nowThrottled;
         }
-    }
-
-    private void onDurable(long position) {
-        core.durable(position);
     }
 
     private void tellMemory() {

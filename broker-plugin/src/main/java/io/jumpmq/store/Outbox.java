@@ -20,6 +20,10 @@ final class Outbox {
         this.handOver = handOver;
     }
 
+    Loop loop() {
+        return loop;
+    }
+
     void append(QueueLog log, QueueEntry entry, boolean persistent) {
         open().add(persistent ? Work.APPEND_PERSISTENT : Work.APPEND, log, entry, entry.position(), 0);
     }

@@ -1,5 +1,6 @@
 package io.jumpmq.store;
 
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.DeathReason;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.MessageLog;
@@ -18,6 +19,11 @@ final class QueueLog implements MessageLog {
         this.queue = queue;
         this.listener = listener;
         this.outbox = outbox;
+    }
+
+    /** Its queue's. */
+    Loop loop() {
+        return outbox.loop();
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.jumpmq.store;
 
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.store.MessageSegments.Commit;
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,10 +28,24 @@ record Written(
         List<Long> deleted,
         long bytes,
         boolean last) {
-    /** Tells the queues. */
+    /** Tells the queues, all of one loop in one turn: their confirms leave together. */
     void tellQueues() {
+        BitSet told = new BitSet();
+        for (QueueLog log : logs) {
+            Loop loop = log.loop();
+            if (!told.get(loop.index())) {
+                told.set(loop.index());
+                loop.submit(this::tellQueuesOf, loop);
+            }
+        }
+    }
+
+    private void tellQueuesOf(Loop loop) {
         for (int i = 0; i < durableTo.length; i++) {
-            logs.get(i).listener.durable(durableTo[i]);
+            QueueLog log = logs.get(i);
+            if (log.loop() == loop) {
+                log.listener.durable(durableTo[i]);
+            }
         }
     }
 }

@@ -27,7 +27,7 @@ public final class ConfirmWindow {
     private long oldest = 1;
     private long next = 1;
 
-    /** Settled since the last flush and beyond an open number, in the order of arrival. */
+    /** Settled, not told and beyond an open number, in the order of arrival. */
     private long[] early = new long[8];
 
     private int earlyCount;
@@ -68,41 +68,56 @@ public final class ConfirmWindow {
         }
     }
 
-    /** Tells the client what was settled since the last flush. */
+    /** Tells the client all that was settled and is not told yet. */
     public void flush(Output output) {
-        long runStart = oldest;
-        while (oldest < next && states[slot(oldest)] != OPEN) {
-            byte state = states[slot(oldest)];
-            states[slot(oldest)] = OPEN;
-            if (state != ACKED) {
-                tellRun(runStart, oldest, output);
-                runStart = oldest + 1;
-            }
-            if (state == NACKED) {
-                output.nack(oldest);
-            }
-            oldest++;
-        }
-        tellRun(runStart, oldest, output);
+        flushInOrder(output);
         for (int i = 0; i < earlyCount; i++) {
-            long sequenceNumber = early[i];
-            if (sequenceNumber >= oldest) {
-                int slot = slot(sequenceNumber);
-                if (states[slot] == ACKED) {
-                    output.ack(sequenceNumber, false);
-                } else {
-                    output.nack(sequenceNumber);
-                }
-                states[slot] = TOLD;
+            int slot = slot(early[i]);
+            if (states[slot] == ACKED) {
+                output.ack(early[i], false);
+            } else {
+                output.nack(early[i]);
             }
+            states[slot] = TOLD;
         }
         earlyCount = 0;
     }
 
-    /** Acknowledges from {@code start} to before {@code end}. */
-    private static void tellRun(long start, long end, Output output) {
-        if (end > start) {
-            output.ack(end - 1, end - start > 1);
+    /**
+     * Tells the client what is settled up to the first open number.
+     *
+     * @return how many beyond that are settled and not told
+     */
+    public int flushInOrder(Output output) {
+        long lastAcked = 0;
+        int acked = 0;
+        for (; oldest < next && states[slot(oldest)] != OPEN; oldest++) {
+            byte state = states[slot(oldest)];
+            states[slot(oldest)] = OPEN;
+            if (state == ACKED) {
+                lastAcked = oldest;
+                acked++;
+            } else if (state == NACKED) {
+                tellRun(lastAcked, acked, output);
+                acked = 0;
+                output.nack(oldest);
+            }
+        }
+        tellRun(lastAcked, acked, output);
+        int kept = 0;
+        for (int i = 0; i < earlyCount; i++) {
+            if (early[i] >= oldest) {
+                early[kept++] = early[i];
+            }
+        }
+        earlyCount = kept;
+        return kept;
+    }
+
+    /** What was told before may lie between them: "multiple" means those that the client still waits for. */
+    private static void tellRun(long last, int count, Output output) {
+        if (count > 0) {
+            output.ack(last, count > 1);
         }
     }
 

@@ -4,12 +4,12 @@ import io.jumpmq.broker.message.Message;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a log has to say to a queue. Called on any thread. */
+/** What a log has to say to a queue. */
 public interface LogListener {
-    /** Everything persistent up to and including this position is durable. */
+    /** Everything persistent up to and including this position is durable. On the queue's loop. */
     void durable(long position);
 
-    /** What was asked for with {@link MessageLog#load}. */
+    /** What was asked for with {@link MessageLog#load}. On any thread. */
     void loaded(Loaded loaded);
 
     /**

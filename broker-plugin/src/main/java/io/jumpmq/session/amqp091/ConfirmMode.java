@@ -7,11 +7,18 @@ import io.jumpmq.metrics.ChannelCounters;
 
 /** A channel that confirms what it publishes: in a batch, when the turn ends. */
 final class ConfirmMode implements ChannelMode, ConfirmWindow.Output {
+    /** So many confirms that have overtaken others are told at once, a frame each. */
+    static final int FEW = 16;
+
+    /** More wait so long at most: the queues of a ring answer one after the other, and then one frame does for all. */
+    private static final long OVERTAKING_MILLIS = 1;
+
     private final ChannelMachine channel;
     private final OpenConnection connection;
     private final ChannelCounters counters;
     private final ConfirmWindow window = new ConfirmWindow();
     private boolean isDue;
+    private boolean isWaiting;
 
     ConfirmMode(ChannelMachine channel, OpenConnection connection, ChannelCounters counters) {
         this.channel = channel;
@@ -30,12 +37,26 @@ final class ConfirmMode implements ChannelMode, ConfirmWindow.Output {
         counters.confirmed(accepted ? 1 : 0);
         if (!isDue) {
             isDue = true;
-            connection.atTurnEnd(this::flush);
+            connection.atTurnEnd(this::onTurnEnd);
         }
     }
 
-    private void flush() {
+    private void onTurnEnd() {
         isDue = false;
+        if (!channel.isOpen() || window.flushInOrder(this) <= FEW) {
+            flush();
+        } else if (!isWaiting) {
+            isWaiting = true;
+            channel.loop().schedule(() -> connection.atTurnEnd(this::onWaited), OVERTAKING_MILLIS);
+        }
+    }
+
+    private void onWaited() {
+        isWaiting = false;
+        flush();
+    }
+
+    private void flush() {
         if (channel.isOpen()) {
             window.flush(this);
         }

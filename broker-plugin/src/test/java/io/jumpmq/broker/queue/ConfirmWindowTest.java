@@ -55,6 +55,18 @@ class ConfirmWindowTest {
     }
 
     @Test
+    void whatWasToldDoesNotBreakARun() {
+        open(4);
+        window.settle(2, true);
+        window.settle(4, true);
+        window.flush(output);
+        window.settle(1, true);
+        window.settle(3, true);
+        window.flush(output);
+        assertThat(told).containsExactly("ack 2", "ack 4", "ack 3 and before");
+    }
+
+    @Test
     void aNackIsToldAlone() {
         open(3);
         window.settle(1, true);
@@ -96,26 +108,23 @@ class ConfirmWindowTest {
                     settled.put(number, accepted);
                 }
                 if (random.nextInt(6) == 0) {
-                    subject.flush(new Hearing(settled, heard));
+                    subject.flush(new Hearing(heard));
                     assertThat(heard).as("seed %d", seed).isEqualTo(settled);
+                } else if (random.nextInt(6) == 0) {
+                    int untold = subject.flushInOrder(new Hearing(heard));
+                    assertThat(untold).as("seed %d", seed).isEqualTo(settled.size() - heard.size());
                 }
             }
         }
     }
 
-    /** Takes "and before" to mean all that was settled and not told, as a client does. */
-    private record Hearing(TreeMap<Long, Boolean> settled, TreeMap<Long, Boolean> heard)
-            implements ConfirmWindow.Output {
+    /** Takes "and before" to mean all that was not told, as a client does. */
+    private record Hearing(TreeMap<Long, Boolean> heard) implements ConfirmWindow.Output {
         @Override
         public void ack(long sequenceNumber, boolean multiple) {
-            if (multiple) {
-                settled.headMap(sequenceNumber, true).forEach((number, accepted) -> {
-                    if (!heard.containsKey(number)) {
-                        heard.put(number, true);
-                    }
-                });
-            } else {
-                assertThat(heard.put(sequenceNumber, true)).isNull();
+            assertThat(heard.put(sequenceNumber, true)).isNull();
+            for (long number = 1; multiple && number < sequenceNumber; number++) {
+                heard.putIfAbsent(number, true);
             }
         }
 
