@@ -27,6 +27,16 @@ await_clients() {
     exit 1
 }
 
+# The number of a node of JumpMQ that is no member.
+alone=4
+
+begin_alone() {
+    "$jumpmq" server --host 127.0.0.1 --port $((base + 10 * alone)) --management-port 0 --prometheus-port 0 \
+        --data-dir "$folder/n$alone" >"$folder/n$alone.log" 2>&1 &
+    echo $! >"$folder/n$alone.pid"
+    await_clients $alone
+}
+
 three_of_rabbitmq() {
     export ERL_EPMD_PORT="$base" ERL_EPMD_ADDRESS=127.0.0.1
     epmd &

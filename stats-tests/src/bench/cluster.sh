@@ -8,7 +8,6 @@ rounds=${1:-7}
 . "$(dirname "$0")/brokers.sh"
 transient=${TRANSIENT:-600000}
 persistent=${PERSISTENT:-150000}
-alone=4
 
 # declare_queues NODE PREFIX
 declare_queues() {
@@ -43,10 +42,7 @@ confirm_p50() {
 declare_queues 1 fast
 declare_queues 1 kept
 if is_jumpmq; then
-    "$jumpmq" server --host 127.0.0.1 --port $((base + 10 * alone)) --management-port 0 --prometheus-port 0 \
-        --data-dir "$folder/n$alone" >"$folder/n$alone.log" 2>&1 &
-    echo $! >"$folder/n$alone.pid"
-    await_clients $alone
+    begin_alone
     declare_queues $alone fast
 fi
 for round in $(seq "$rounds"); do

@@ -466,7 +466,8 @@ public final class ClusterNode implements Cluster {
         hasQuorum = log.whyNot() == null && leader != null;
         isInMinority = log.isWithoutLeader() || !log.alarm().isEmpty();
         List<MemberState> all = new ArrayList<>();
-        for (Member member : log.catalog().cluster().members()) { MemberState.Role role = member.id().equals(leader)
+        for (Member member : log.catalog().cluster().members()) {
+            MemberState.Role role = member.id().equals(leader)
                     ? MemberState.Role.LEADER
                     : voters.contains(member.id()) ? MemberState.Role.FOLLOWER : MemberState.Role.LEARNER;
             all.add(member.id().equals(self) ? describeSelf(member, role) : describe(member, role));

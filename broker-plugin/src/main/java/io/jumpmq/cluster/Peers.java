@@ -186,7 +186,7 @@ final class Peers {
         @Override
         public void opened(Lane lane) {
             open = lane;
- loop.atTurnEnd(listener::reachabilityChanged);
+            loop.atTurnEnd(listener::reachabilityChanged);
         }
 
         @Override
@@ -200,7 +200,7 @@ final class Peers {
         @Override
         public void closed(String reason) {
             open = null;
- loop.atTurnEnd(listener::reachabilityChanged);
+            loop.atTurnEnd(listener::reachabilityChanged);
         }
     }
 

@@ -1,7 +1,7 @@
 package io.jumpmq.management;
 
+import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
@@ -16,6 +16,8 @@ import io.undertow.server.HttpServerExchange;
 import io.undertow.util.Headers;
 import io.undertow.util.Methods;
 import java.io.IOException;
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.xnio.IoUtils;
 import org.xnio.StreamConnection;
@@ -39,7 +42,7 @@ public final class PrometheusServer implements AutoCloseable {
     private final String path;
     private volatile @Nullable Metrics metrics;
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final JvmGcMetrics collections = new JvmGcMetrics();
+
     private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
     private final HttpMemory memory = HttpMemory.ofHeap();
     private final ExecutorService working = HttpThreads.pool("jumpmq-prometheus", MAX_AT_ONCE, MAX_WAITING);
@@ -59,7 +62,20 @@ public final class PrometheusServer implements AutoCloseable {
         new JvmThreadMetrics().bindTo(registry);
         new ClassLoaderMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
-        collections.bindTo(registry);
+        ManagementFactory.getGarbageCollectorMXBeans().forEach(this::register);
+    }
+
+    /** Read when somebody asks: to be notified of each collection costs up to half of what it does itself. */
+    private void register(GarbageCollectorMXBean collector) {
+        FunctionTimer.builder(
+                        "jvm.gc.collection",
+                        collector,
+                        GarbageCollectorMXBean::getCollectionCount,
+                        GarbageCollectorMXBean::getCollectionTime,
+                        TimeUnit.MILLISECONDS)
+                .description("Time spent collecting garbage")
+                .tag("gc", collector.getName())
+                .register(registry);
     }
 
     /** Tells of this node from now on. */
@@ -164,7 +180,7 @@ public final class PrometheusServer implements AutoCloseable {
     public void close() {
         servers.forEach(IoUtils::safeClose);
         working.shutdownNow();
-        collections.close();
+
         registry.close();
     }
 }

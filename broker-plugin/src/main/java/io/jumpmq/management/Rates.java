@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * with it. One thread samples, any reads.
  */
 final class Rates {
+    /** The rates of all that does nothing. */
+    private static final double[] STILL = {};
+
     private volatile Map<Object, Series> series = Map.of();
     private long sampledMillis;
 
@@ -49,8 +52,9 @@ final class Rates {
                 next.put(key, before);
                 return;
             }
-            double[] perSecond = new double[values.length];
-            if (before != null && atMillis > sampledMillis) {
+            double[] perSecond = STILL;
+            if (before != null && !same && atMillis > sampledMillis) {
+                perSecond = new double[values.length];
                 for (int i = 0; i < values.length; i++) {
                     perSecond[i] = Math.max(min, (values[i] - before.values[i]) * 1000.0 / (atMillis - sampledMillis));
                 }
@@ -80,7 +84,7 @@ final class Rates {
     /** How fast one number of something grew, per second; 0 when there were no two samples yet. */
     double of(Object key, int index) {
         Series known = series.get(key);
-        return known == null ? 0 : known.perSecond[index];
+        return known == null || known.perSecond.length == 0 ? 0 : known.perSecond[index];
     }
 
     /** Since when something's numbers are what they are, in milliseconds since 1970; null when the last two samples differ. */

@@ -43,7 +43,6 @@ class CostPerMessageTest {
     /** The thread that writes the log, of whose name Linux knows 15 characters; another one makes files ready for it. */
     private static final String WRITER = "jumpmq-store-wr";
 
-    private static final int BODY_BYTES = 1000;
     private static final int BATCH = 64;
     private static final Method CONSUME =
             new Method.BasicConsume("q", "c", false, true, false, false, FieldTable.EMPTY);
@@ -53,6 +52,7 @@ class CostPerMessageTest {
     @TempDir
     private Path folder = Path.of("");
 
+    private int bodyBytes = 1000;
     private JumpMq broker;
     private Socket socket;
     private DataInputStream in;
@@ -147,7 +147,7 @@ class CostPerMessageTest {
         ByteBuf out = Unpooled.buffer();
         for (int i = 0; i < batch; i++) {
             FrameWriter.method(out, 1, new Method.BasicPublish("", "q", false, false));
-            FrameWriter.content(out, 1, properties, new byte[BODY_BYTES], 131_072);
+            FrameWriter.content(out, 1, properties, new byte[bodyBytes], 131_072);
         }
         byte[] bytes = ByteBufUtil.getBytes(out);
         Work before = Work.now(broker.running().node().broker());
@@ -208,6 +208,13 @@ class CostPerMessageTest {
     void transientMessagesOneByOne() throws IOException {
         send(CONSUME);
         cost(5_000, 1, TRANSIENT, this::awaitBodies).requireAtMost(2_300, 2, 2.5, 0);
+    }
+
+    @Test
+    void aLargeBodyIsAllocatedOnce() throws IOException {
+        bodyBytes = 1_000_000;
+        send(new Method.ConfirmSelect(false));
+        assertThat(cost(10, 1, TRANSIENT, this::awaitConfirm).allocatedBytes()).isLessThan(1.25 * bodyBytes);
     }
 
     @Test

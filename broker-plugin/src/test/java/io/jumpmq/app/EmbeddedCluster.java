@@ -1,8 +1,8 @@
 package io.jumpmq.app;
 
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import java.time.Duration;
+import static org.awaitility.Awaitility.await;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.jumpmq.config.Settings;
@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.URLConnection;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -49,10 +50,12 @@ public final class EmbeddedCluster {
                     .start());
         }
         for (JumpMq node : nodes) {
-            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(status(node).path("nodes"))
-                    .hasSize(count)
-                    .allMatch(member -> member.path("reachable").asBoolean() && member.hasNonNull("incarnation"))
-                    .noneMatch(member -> member.path("role").asText().equals("learner")));
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(status(node).path("nodes"))
+                            .hasSize(count)
+                            .allMatch(
+                                    member -> member.path("reachable").asBoolean() && member.hasNonNull("incarnation"))
+                            .noneMatch(member -> member.path("role").asText().equals("learner")));
         }
         return nodes;
     }

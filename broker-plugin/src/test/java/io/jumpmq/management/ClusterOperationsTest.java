@@ -49,7 +49,6 @@ class ClusterOperationsTest {
                 3,
                 folder,
                 Map.of("cluster.secret_file", folder.resolve("secret").toString(), "cluster.await", "all")));
-        
     }
 
     @AfterAll

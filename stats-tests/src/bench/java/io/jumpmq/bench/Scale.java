@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ import java.util.stream.Collectors;
 
 /**
  * What a message costs brokers as there are more queues, connections or publishers, or larger bodies: a table in Markdown, and a picture.
- * Brokers run already, on Linux and on this machine; {@code jumpmq perf} loads one after the other for {@code SECONDS} (3) at each point.
+ * Brokers run already, on Linux and on this machine; {@code jumpmq perf} loads one after the other for {@code DURATION} seconds (3) at each point.
  * {@code JUMPMQ} names the launcher, {@code ./jumpmq} by default. A single file of Java, which Java runs as it is:
  *
  * <pre>java stats-tests/src/bench/java/io/jumpmq/bench/Scale.java queues|connections|publishers|sizes|cores PICTURE NAME=URI,PID[,MOST] …</pre>
@@ -35,7 +36,7 @@ import java.util.stream.Collectors;
  */
 public final class Scale {
     private static final String LAUNCHER = System.getenv().getOrDefault("JUMPMQ", "./jumpmq");
-    private static final String SECONDS = System.getenv().getOrDefault("SECONDS", "3");
+    private static final String SECONDS = System.getenv().getOrDefault("DURATION", "3");
 
     /** Connections that are opened together. */
     private static final int BATCH = 100;
@@ -105,9 +106,24 @@ public final class Scale {
                     parts.length > 2 ? Integer.parseInt(parts[2]) : Integer.MAX_VALUE);
         }
 
-        /** In hundredths of a second, as Linux counts. */
+        /** In hundredths of a second, as Linux counts. Without Java's compilers: what they take does not grow with anything here. */
         long cpuTicks() throws IOException {
-            String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
+            Path process = Path.of("/proc/" + pid);
+            long ticks = ticks(Files.readString(process.resolve("stat")));
+            try (DirectoryStream<Path> threads = Files.newDirectoryStream(process.resolve("task"))) {
+                for (Path thread : threads) {
+                    try {
+                        String stat = Files.readString(thread.resolve("stat"));
+                        ticks -= stat.contains(" CompilerThre") ? ticks(stat) : 0;
+                    } catch (IOException e) {
+                        // It has just ended.
+                    }
+                }
+            }
+            return ticks;
+        }
+
+        private static long ticks(String stat) {
             String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
             return Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
         }

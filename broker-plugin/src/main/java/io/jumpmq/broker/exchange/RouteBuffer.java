@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the destinations of one message, each once, in the order found. Meant to be used again and again by one thread.
@@ -14,9 +15,11 @@ import java.util.function.Consumer;
 public final class RouteBuffer<D> implements Consumer<D> {
     private static final int LINEAR = 16;
 
-    private Object[] found = new Object[LINEAR];
+    private Object[] found = new Object[2];
     private int size;
-    private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>(0));
+
+    /** Made when there are many for the first time: each channel has buffers, and most never need it. */
+    private @Nullable Set<Object> seen;
 
     /** Adds a destination unless it is there. Returns whether it is new. */
     public boolean add(D destination) {
@@ -27,6 +30,9 @@ public final class RouteBuffer<D> implements Consumer<D> {
                 }
             }
         } else {
+            if (seen == null) {
+                seen = Collections.newSetFromMap(new IdentityHashMap<>());
+            }
             if (seen.isEmpty()) {
                 seen.addAll(Arrays.asList(found).subList(0, size));
             }
@@ -58,7 +64,7 @@ public final class RouteBuffer<D> implements Consumer<D> {
     public void clear() {
         Arrays.fill(found, 0, size, null);
         size = 0;
-        if (!seen.isEmpty()) {
+        if (seen != null && !seen.isEmpty()) {
             seen.clear();
         }
     }

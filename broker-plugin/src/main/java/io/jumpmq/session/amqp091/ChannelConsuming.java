@@ -45,7 +45,7 @@ final class ChannelConsuming {
     private final Map<String, ChannelConsumer> consumers = new LinkedHashMap<>();
 
     /** Deliveries for which the client has to read others first. */
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
 
     /** Queues that get back what was on its way when the channel closed. */
     private final Set<QueuePort> late = new LinkedHashSet<>();

@@ -24,7 +24,7 @@ final class ChannelPrefetch {
     /** Given to queues, and neither used by a delivery nor returned. */
     private int credit;
 
-    private final ArrayDeque<ChannelConsumer> wanting = new ArrayDeque<>();
+    private final ArrayDeque<ChannelConsumer> wanting = new ArrayDeque<>(0);
 
     int limit() {
         return limit;

@@ -24,6 +24,11 @@ final class ContentAssembly {
     private static final int HEADER_FIXED = 12;
     private static final byte[] NO_BODY = {};
 
+    /** Room is made for so many times what has come, up to {@link #TRUSTED_BYTES}: most large bodies are never copied to grow. */
+    private static final int TRUSTED_TIMES = 9;
+
+    private static final int TRUSTED_BYTES = 1 << 20;
+
     /** Told how much more memory an unfinished body takes, or less; may refuse more. */
     interface Holder {
         void hold(long bytes);
@@ -146,7 +151,9 @@ final class ContentAssembly {
 
     /** A body's array grows with what arrives: its announced size is only a client's word. */
     private void grow(int needed) {
-        int size = (int) Math.min(bodySize, Math.max(2L * body.length, needed));
+        long trusted = Math.min((long) TRUSTED_TIMES * needed, TRUSTED_BYTES);
+        long doubled = Math.max(2L * body.length, needed);
+        int size = (int) Math.min(bodySize, Math.max(trusted, doubled));
         if (needed < bodySize) {
             hold(size);
         }

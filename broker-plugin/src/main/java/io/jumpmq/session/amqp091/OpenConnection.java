@@ -24,7 +24,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
     private final ConnectionMachine machine;
     private final Handshake.Client client;
     private final Handshake.Tuning tuning;
-    private final Map<Integer, ChannelMachine> channels = new LinkedHashMap<>();
+    private final Map<Integer, ChannelMachine> channels = new LinkedHashMap<>(2);
     private final TopologyChanges changes = new TopologyChanges(this);
 
     /** Of the last one that came. */

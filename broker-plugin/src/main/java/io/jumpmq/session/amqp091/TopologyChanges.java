@@ -50,7 +50,7 @@ final class TopologyChanges {
     }
 
     private final OpenConnection connection;
-    private final ArrayDeque<Change> changes = new ArrayDeque<>();
+    private final ArrayDeque<Change> changes = new ArrayDeque<>(0);
 
     /** So many of the first are under way, or are made and not told yet. */
     private int asked;
