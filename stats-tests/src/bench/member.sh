@@ -8,11 +8,11 @@ rounds=${1:-20}
 . "$(dirname "$0")/brokers.sh"
 messages=400000
 
-# work NODE…: what their threads have taken, in ns.
+# work NODE…: what they have taken without their compilers, in ms.
 work() {
     for node; do
-        grep -L CompilerThre "/proc/$(cat "$folder/n$node.pid")"/task/*/comm | sed 's/comm$/schedstat/' | xargs cat
-    done | awk '{ sum += $1 } END { printf "%.0f", sum }'
+        grep -ls CompilerThre "/proc/$(cat "$folder/n$node.pid")"/task/*/comm | sed 's/comm$/schedstat/' | xargs cat
+    done | awk -v all="$(cpu "$@")" '{ all -= $1 / 1e6 } END { print all }'
 }
 
 load() {
@@ -27,6 +27,6 @@ for _ in $(seq "$rounds"); do
     load $alone &
     load 1
     wait $!
-    echo "$before $(work $alone) $(work 1) $(work 2 3)" | awk -v n=$((messages * 1000)) \
+    echo "$before $(work $alone) $(work 1) $(work 2 3)" | awk -v n=$((messages / 1000)) \
         '{ printf "%.2f %.2f %.3f %.2f\n", ($4 - $1) / n, ($5 - $2) / n, ($5 - $2) / ($4 - $1), ($6 - $3) / n }'
 done

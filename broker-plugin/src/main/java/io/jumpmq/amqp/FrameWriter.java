@@ -1,6 +1,7 @@
 package io.jumpmq.amqp;
 
 import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
 
 /** Writes frames. */
 public final class FrameWriter {
@@ -20,13 +21,19 @@ public final class FrameWriter {
     /** Opens a frame whose payload the caller writes next; {@link #end} closes it. */
     public static int begin(ByteBuf out, int type, int channel) {
         int start = out.writerIndex();
-        prefix(out, type, channel, 0);
+        out.writeMedium(type << Short.SIZE | channel);
+        out.writeInt(0);
         return start;
     }
 
-    private static void prefix(ByteBuf out, int type, int channel, int length) {
-        out.writeMedium(type << Short.SIZE | channel);
-        out.writeInt(length);
+    /** Opens a frame whose payload of so many octets the caller puts next. */
+    public static void begin(ByteBuffer out, int type, int channel, int length) {
+        out.put((byte) type).putShort((short) channel).putInt(length);
+    }
+
+    /** Closes a frame whose length was known. */
+    public static void end(ByteBuffer out) {
+        out.put((byte) FrameReader.END);
     }
 
     /** Closes the frame that {@link #begin} opened at {@code start}. */
@@ -37,21 +44,31 @@ public final class FrameWriter {
 
     /** The header and body frames of a content; none for an empty body. {@code properties} as {@link BasicProperties} has them. */
     public static void content(ByteBuf out, int channel, byte[] properties, byte[] body, int frameMax) {
-        prefix(out, FrameReader.HEADER, channel, HEADER_FIXED + properties.length);
-        out.writeInt(CONTENT_CLASS << Short.SIZE); // And a weight of 0.
-        out.writeLong(body.length);
-        out.writeBytes(properties);
-        out.writeByte(FrameReader.END);
+        content(claim(out, contentLength(properties, body, frameMax)), channel, properties, body, frameMax);
+    }
+
+    /** The same, into what was {@linkplain #claim claimed}. */
+    public static void content(ByteBuffer out, int channel, byte[] properties, byte[] body, int frameMax) {
+        begin(out, FrameReader.HEADER, channel, HEADER_FIXED + properties.length);
+        out.putInt(CONTENT_CLASS << Short.SIZE); // And a weight of 0.
+        end(out.putLong(body.length).put(properties));
         int max = frameMax == 0 ? Integer.MAX_VALUE : frameMax - FrameReader.OVERHEAD;
-        for (int from = 0; from < body.length; from += max) {
-            int length = Math.min(max, body.length - from);
-            prefix(out, FrameReader.BODY, channel, length);
-            out.writeBytes(body, from, length);
-            out.writeByte(FrameReader.END);
-            if (max == Integer.MAX_VALUE) {
-                break;
-            }
+        for (int left = body.length; left > 0; left -= max) {
+            int length = Math.min(max, left);
+            begin(out, FrameReader.BODY, channel, length);
+            end(out.put(body, body.length - left, length));
         }
+    }
+
+    /**
+     * The next octets of a buffer, which count as written: the caller fills all of them. For what is written with each message, since
+     * every call to one of Netty's buffers gets dearer once a process has used several kinds of them.
+     */
+    public static ByteBuffer claim(ByteBuf out, int length) {
+        int start = out.ensureWritable(length).writerIndex();
+        ByteBuffer claimed = out.nioBuffer(start, length);
+        out.writerIndex(start + length);
+        return claimed;
     }
 
     /** How many octets {@link #content} writes. */

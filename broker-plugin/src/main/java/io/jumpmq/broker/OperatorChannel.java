@@ -84,7 +84,7 @@ public final class OperatorChannel {
             Message message,
             String user,
             Publication.Settlement settlement) {
-        counters.published(false, message.body().length);
+        counters.published(false, message.bodyBytes());
         QueuePort[] queues = publisher.route(exchange, message);
         if (vhost.isTraced()) {
             firehose(vhost, user).published(message, Publisher.names(queues));

@@ -46,12 +46,12 @@ public final class Scale {
     private Scale() {}
 
     private enum Curve {
-        /** All messages go through one ring; nobody consumes, so that a queue which has a hundred drops its oldest for each. */
+        /** All messages go through one ring; nobody consumes, and a queue drops its oldest for each: all hold 10,000 together. */
         QUEUES("queues on a ring", 1, 10, 100, 1_000, 10_000) {
             @Override
             String load(int x) {
                 return "-e ring-" + x + " -t x-consistent-hash --queue-pattern ring-" + x + "-%d --queue-pattern-to "
-                        + x + " --queue-args x-max-length=100 -y 0 -K -s 1000 -c 2000";
+                        + x + " --queue-args x-max-length=" + 10_000 / x + " -y 0 -K -s 1000 -c 2000";
             }
         },
         /** Besides a publisher and a consumer that have 5,000 messages a second, all others are idle. */
@@ -78,7 +78,7 @@ public final class Scale {
             @Override
             String load(int x) {
                 return "-e cores -t x-consistent-hash --durable --queue-pattern cores-%d --queue-pattern-to 16"
-                        + " -y 16 -a -K -s 1000 -c 1000 -x " + 2 * x;
+                        + " -y 16 -a -K -s 1000 -c 250 -x 16";
             }
         };
 

@@ -11,21 +11,58 @@ import org.jspecify.annotations.Nullable;
  * A published message. Header and body are kept encoded as they came, and go out so again.
  *
  * <p>The arrays are shared, between messages too where they are equal: nobody may write to them.
- *
- * @param exchange the name of the exchange that it was published to; "" is the default exchange
- * @param routingKey UTF-8
- * @param header what it says beside these, and the format of its body
- * @param body may be empty
  */
-@SuppressWarnings("ArrayRecordComponent") // Identity is what counts here; nobody compares messages.
-public record Message(String exchange, byte[] routingKey, MessageHeader header, byte[] body)
-        implements Sized, PublishedMessage {
+public final class Message implements Sized, PublishedMessage {
     /** What an instance costs beside its arrays' contents: object headers, references, a queue's entry. In bytes. */
     public static final int OVERHEAD_BYTES = 160;
 
+    private final String exchange;
+    private final byte[] routingKey;
+    private final MessageHeader header;
+    private final byte[] body;
+
+    // A queue needs no more than these: so its core fetches one line of cache from the publisher's, and not one for
+    // each array.
+    private final int bodyBytes;
+    private final int footprint;
+
+    /**
+     * A message of these parts.
+     *
+     * @param exchange the name of the exchange that it was published to; "" is the default exchange
+     * @param routingKey UTF-8
+     * @param header what it says beside these, and the format of its body
+     * @param body may be empty
+     */
+    public Message(String exchange, byte[] routingKey, MessageHeader header, byte[] body) {
+        this.exchange = exchange;
+        this.routingKey = routingKey;
+        this.header = header;
+        this.body = body;
+        this.bodyBytes = body.length;
+        this.footprint = OVERHEAD_BYTES + routingKey.length + header.encoded().length + body.length;
+    }
+
+    public String exchange() {
+        return exchange;
+    }
+
+    @Override
+    public byte[] routingKey() {
+        return routingKey;
+    }
+
+    public byte[] body() {
+        return body;
+    }
+
+    public int bodyBytes() {
+        return bodyBytes;
+    }
+
     @Override
     public int footprint() {
-        return OVERHEAD_BYTES + routingKey.length + header.encoded().length + body.length;
+        return footprint;
     }
 
     public String routingKeyText() {
@@ -40,6 +77,10 @@ public record Message(String exchange, byte[] routingKey, MessageHeader header, 
     /** This message for a client of another protocol; itself if that is its own. */
     public Message in(MessageFormat format) {
         return header.format() == format ? this : format.message(exchange, routingKey, header.properties(), payload());
+    }
+
+    public MessageHeader header() {
+        return header;
     }
 
     // What routing may look at.

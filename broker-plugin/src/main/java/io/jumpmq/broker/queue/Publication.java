@@ -23,10 +23,6 @@ public final class Publication implements Sized {
     private static final Receiver<Publication> UNKNOWN = publication -> publication.answered(PublishOutcome.UNKNOWN);
 
     private final Message message;
-
-    /** Kept, for the answer comes when the message has left the processor's caches. */
-    private final int footprint;
-
     private final long sequenceNumber;
     private final Loop publisherLoop;
     private final Settlement settlement;
@@ -40,7 +36,6 @@ public final class Publication implements Sized {
      */
     public Publication(Message message, long sequenceNumber, int queues, Loop publisherLoop, Settlement settlement) {
         this.message = message;
-        this.footprint = message.footprint();
         this.sequenceNumber = sequenceNumber;
         this.open = queues;
         this.publisherLoop = publisherLoop;
@@ -53,7 +48,7 @@ public final class Publication implements Sized {
 
     @Override
     public int footprint() {
-        return footprint;
+        return message.footprint();
     }
 
     public long sequenceNumber() {

@@ -77,11 +77,11 @@ public final class QueueEntry {
 
     /** Size of what a message has beside its body, in bytes. */
     int headerBytes() {
-        return message.routingKey().length + message.header().encoded().length;
+        return message.footprint() - Message.OVERHEAD_BYTES - message.bodyBytes();
     }
 
     /** Size of the body in bytes. */
     int bodyBytes() {
-        return message.body().length;
+        return message.bodyBytes();
     }
 }

@@ -12,13 +12,15 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
 import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the methods of a channel that messages follow. By hand, as a routing key need not be text. */
 final class ContentWriter {
-    private static final int FIXED_DELIVERY = 64;
+    /** Of basic.deliver: its id, the delivery tag, a flag and the lengths of three names. */
+    private static final int FIXED_DELIVERY = 16;
 
     /** Room for the method frames that carry an exchange's name and a routing key. */
     private static final int NAME_AND_KEY = 640;
@@ -35,19 +37,18 @@ final class ContentWriter {
     void deliver(
             byte[] consumerTag, long tag, boolean redelivered, byte[] exchange, Message message, byte[] properties) {
         byte[] key = message.routingKey();
-        ByteBuf out = connection.reserve(FIXED_DELIVERY
-                + consumerTag.length
-                + exchange.length
-                + key.length
-                + FrameWriter.contentLength(properties, message.body(), connection.frameMax()));
-        int start = FrameWriter.begin(out, FrameReader.METHOD, number);
-        out.writeInt(Method.BasicDeliver.ID);
-        writeShort(out, consumerTag);
-        out.writeLong(tag);
-        out.writeBoolean(redelivered);
-        writeShort(out, exchange);
-        writeShort(out, key);
-        FrameWriter.end(out, start);
+        int method = FIXED_DELIVERY + consumerTag.length + exchange.length + key.length;
+        int length = FrameReader.OVERHEAD
+                + method
+                + FrameWriter.contentLength(properties, message.body(), connection.frameMax());
+        ByteBuffer out = FrameWriter.claim(connection.reserve(length), length);
+        FrameWriter.begin(out, FrameReader.METHOD, number, method);
+        out.putInt(Method.BasicDeliver.ID);
+        out.put((byte) consumerTag.length).put(consumerTag);
+        out.putLong(tag).put((byte) (redelivered ? 1 : 0));
+        out.put((byte) exchange.length).put(exchange);
+        out.put((byte) key.length).put(key);
+        FrameWriter.end(out);
         FrameWriter.content(out, number, properties, message.body(), connection.frameMax());
     }
 
