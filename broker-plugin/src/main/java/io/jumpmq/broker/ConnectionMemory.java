@@ -67,6 +67,11 @@ public final class ConnectionMemory {
         return heldBytes.get();
     }
 
+    /** Whether memory is far from short even with so much more. Any thread. */
+    public boolean hasToSpare(long bytes) {
+        return heldBytes.get() + bytes <= shortBytes / 4;
+    }
+
     private boolean isShort() {
         return heldBytes.get() > shortBytes;
     }

@@ -23,6 +23,7 @@ import org.xnio.Sequence;
 import org.xnio.SslClientAuthMode;
 import org.xnio.StreamConnection;
 import org.xnio.Xnio;
+import org.xnio.XnioExecutor;
 import org.xnio.XnioWorker;
 import org.xnio.channels.AcceptingChannel;
 
@@ -52,6 +53,7 @@ public final class HttpThreads implements AutoCloseable {
     private static final int IDLE_THREAD_SECONDS = 30;
 
     private final XnioWorker worker;
+    private final XnioExecutor.Key ticks;
     private final Sockets sockets = new Sockets(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
 
     /** Starts them. */
@@ -65,7 +67,7 @@ public final class HttpThreads implements AutoCloseable {
                         .set(Options.THREAD_DAEMON, true)
                         .set(Options.TCP_NODELAY, true)
                         .getMap());
-        worker.getIoThread().executeAtInterval(sockets::tick, 1, TimeUnit.SECONDS);
+        ticks = worker.getIoThread().executeAtInterval(sockets::tick, 1, TimeUnit.SECONDS);
     }
 
     /**
@@ -161,6 +163,7 @@ public final class HttpThreads implements AutoCloseable {
 
     @Override
     public void close() {
+        ticks.remove();
         worker.shutdownNow();
     }
 }

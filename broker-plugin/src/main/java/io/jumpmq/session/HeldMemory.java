@@ -68,6 +68,11 @@ public final class HeldMemory {
         share.hold(0);
     }
 
+    /** Whether it may take so much before it needs it. What it holds counts here, for it may not have told of it yet. */
+    public boolean hasToSpare(long bytes) {
+        return all.hasToSpare(contentBytes + bytes);
+    }
+
     /** Whether it may take so much more now. */
     public boolean mayTake(long bytes) {
         return share.mayTake(bytes);

@@ -421,9 +421,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         ByteBuf current = out;
         ChannelHandlerContext ctx = context;
         long buffered = current == null ? 0 : current.readableBytes();
-        return ctx == null || !ctx.channel().isActive()
-                ? buffered
-                : buffered + ctx.channel().bytesBeforeWritable();
+        return ctx == null ? buffered : buffered + SendWatch.excessBytes(ctx.channel());
     }
 
     @Override

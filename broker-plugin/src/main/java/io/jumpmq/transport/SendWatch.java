@@ -21,6 +21,12 @@ final class SendWatch {
         this.timeoutMillis = timeoutMillis;
     }
 
+    /** How much has to leave before the socket takes more; 0 once its output has ended, where the channel itself says 2⁶³ − 1. */
+    static long excessBytes(Channel channel) {
+        ChannelOutboundBuffer output = channel.unsafe().outboundBuffer();
+        return output == null ? 0 : output.bytesBeforeWritable();
+    }
+
     /** Whether nothing has left for too long. To be asked about every second. */
     boolean isStuck(Channel channel, long nowMillis) {
         ChannelOutboundBuffer output = channel.unsafe().outboundBuffer();

@@ -46,6 +46,14 @@ class SendWatchTest {
     }
 
     @Test
+    void aSocketWhoseOutputHasEndedHoldsNothing() {
+        send(1 << 20);
+        assertThat(SendWatch.excessBytes(socket)).isBetween(1L << 19, 1L << 20);
+        socket.unsafe().close(socket.newPromise());
+        assertThat(SendWatch.excessBytes(socket)).isZero();
+    }
+
+    @Test
     void whoHasNothingToReadIsNeverStuck() {
         assertThat(isStuck(0)).isFalse();
         assertThat(isStuck(10 * TIMEOUT)).isFalse();

@@ -45,7 +45,7 @@ final class ChannelMachine {
         this.connection = connection;
         ChannelCounters ofLoop = connection.context().broker().counters(loop());
         this.counters = ChannelCounters.ofChannel(ofLoop);
-        this.content = new ContentAssembly(connection.largestBody(), connection::hold);
+        this.content = new ContentAssembly(connection.largestBody(), connection.memory());
         this.replies = new DirectReplies(connection.context().broker().replies());
         this.topology = new ChannelTopology(this, connection);
         ContentWriter writer = new ContentWriter(number, connection);

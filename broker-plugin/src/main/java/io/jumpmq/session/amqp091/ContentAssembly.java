@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp091;
 import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.session.HeldMemory;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ReplyCode;
@@ -24,18 +25,11 @@ final class ContentAssembly {
     private static final int HEADER_FIXED = 12;
     private static final byte[] NO_BODY = {};
 
-    /** Room is made for so many times what has come, up to {@link #TRUSTED_BYTES}: most large bodies are never copied to grow. */
-    private static final int TRUSTED_TIMES = 9;
-
-    private static final int TRUSTED_BYTES = 1 << 20;
-
-    /** Told how much more memory an unfinished body takes, or less; may refuse more. */
-    interface Holder {
-        void hold(long bytes);
-    }
+    /** With so small a part of it, a body is given all its room while there is plenty: then it is not copied to grow. */
+    private static final int TRUSTED_PART = 16;
 
     private final long maxBodyBytes;
-    private final Holder holder;
+    private final HeldMemory memory;
     private Expects expects = Expects.METHOD;
     private MessageHeader header = BasicFormat.INSTANCE.header(MessageProperties.NONE);
     private byte[] body = NO_BODY;
@@ -43,9 +37,9 @@ final class ContentAssembly {
     private int received;
     private int heldBytes;
 
-    ContentAssembly(long maxBodyBytes, Holder holder) {
+    ContentAssembly(long maxBodyBytes, HeldMemory memory) {
         this.maxBodyBytes = maxBodyBytes;
-        this.holder = holder;
+        this.memory = memory;
     }
 
     /** A method has announced a content. */
@@ -151,9 +145,8 @@ final class ContentAssembly {
 
     /** A body's array grows with what arrives: its announced size is only a client's word. */
     private void grow(int needed) {
-        long trusted = Math.min((long) TRUSTED_TIMES * needed, TRUSTED_BYTES);
-        long doubled = Math.max(2L * body.length, needed);
-        int size = (int) Math.min(bodySize, Math.max(trusted, doubled));
+        boolean isWhole = needed == bodySize || (needed >= bodySize / TRUSTED_PART && memory.hasToSpare(bodySize));
+        int size = isWhole ? bodySize : (int) Math.min(bodySize, Math.max(2L * body.length, needed));
         if (needed < bodySize) {
             hold(size);
         }
@@ -161,7 +154,7 @@ final class ContentAssembly {
     }
 
     private void hold(int bytes) {
-        holder.hold(bytes - heldBytes);
+        memory.hold(bytes - heldBytes);
         heldBytes = bytes;
     }
 

@@ -10,6 +10,7 @@ import io.jumpmq.session.Admitted;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionOutput;
 import io.jumpmq.session.Countdown;
+import io.jumpmq.session.HeldMemory;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
@@ -295,8 +296,8 @@ final class OpenConnection extends Admitted implements ConnectionState {
         return machine.largestMessage();
     }
 
-    void hold(long bytes) {
-        machine.memory().hold(bytes);
+    HeldMemory memory() {
+        return machine.memory();
     }
 
     void keep(long bytes) {

@@ -40,7 +40,7 @@ final class TransactionMode implements ChannelMode {
 
     /** As in RabbitMQ, the queues are those of this moment, of which those that have such a name at the commit get it. */
     void publish(ExchangeRecord exchange, Message message, boolean mandatory, List<String> queues) {
-        connection.hold(message.footprint());
+        connection.memory().hold(message.footprint());
         uncommittedBytes += message.footprint();
         publications.add(new Publish(exchange, message, mandatory, queues));
     }
@@ -72,7 +72,7 @@ final class TransactionMode implements ChannelMode {
 
     private void forgetPublications() {
         publications = new ArrayList<>();
-        connection.hold(-uncommittedBytes);
+        connection.memory().hold(-uncommittedBytes);
         uncommittedBytes = 0;
     }
 

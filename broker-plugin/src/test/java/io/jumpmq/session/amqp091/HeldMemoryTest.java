@@ -39,6 +39,16 @@ class HeldMemoryTest {
     }
 
     @Test
+    void roomForWhatHasNotComeIsMadeOnlyWhileThereIsPlenty() {
+        for (int i = 0; i < 20; i++) {
+            SteppedClient client = connect();
+            announce(client, 1, 7 * FRAME_BYTES);
+            body(client, 1, 1);
+        }
+        assertThat(memory.heldBytes()).isBetween(26L * FRAME_BYTES, 27L * FRAME_BYTES);
+    }
+
+    @Test
     void halfSentBodiesCountUntilTheyAreWhole() {
         SteppedClient client = connect();
         announce(client, 1, 10 * FRAME_BYTES);
