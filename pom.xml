@@ -371,6 +371,9 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>${failsafe-plugin.version}</version>
           <configuration>
+            <!-- Most of them wait for processes that were killed or cut off. In this order no long one comes last. -->
+            <forkCount>3</forkCount>
+            <runOrder>reversealphabetical</runOrder>
             <argLine>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler}</argLine>
           </configuration>
           <executions>

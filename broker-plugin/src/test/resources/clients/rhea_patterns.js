@@ -8,7 +8,8 @@ const connection = rhea.connect({
 });
 for (const failure of ['connection_error', 'session_error', 'sender_error', 'receiver_error', 'disconnected']) {
   connection.on(failure, context => {
-    throw new Error(`${failure}: ${context.error || (context.receiver || context.sender || connection).error}`);
+    const error = context.error || (context.receiver || context.sender || connection).error;
+    throw new Error(`${failure}: ${error?.description ?? error}`);
   });
 }
 
@@ -23,10 +24,12 @@ async function openManagement() {
   const link = {name: 'management', properties: {paired: true}};
   requests = connection.open_sender({...link, target: '/management', snd_settle_mode: 1});
   await once(requests, 'sendable'); // Only then, for rhea knows its new links by their names.
-  connection.open_receiver({...link, source: '/management'}).on('message', ({message}) => {
+  const answers = connection.open_receiver({...link, source: '/management'});
+  answers.on('message', ({message}) => {
     assert.match(message.subject, /^2/, `${message.subject} ${message.body}`);
     waiting.get(message.correlation_id)(message.body);
   });
+  await once(answers, 'receiver_open'); // Else rhea sends the first request ahead of this link.
 }
 
 function manage(method, path, body = null) {

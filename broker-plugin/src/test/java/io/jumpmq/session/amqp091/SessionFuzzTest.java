@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp091;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.Method;
@@ -10,6 +11,7 @@ import io.jumpmq.session.ConnectionSettings;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.lang.management.ManagementFactory;
+import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +27,8 @@ import org.junit.jupiter.api.Timeout;
  */
 class SessionFuzzTest {
     private static final int CONVERSATIONS_PER_BROKER = 100;
+    private static final int BROKERS_PER_COLLECTION = 20;
+    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     /** What a frame may make the broker allocate: a body's first array, and some room. Its announced size is just a word. */
     private static final long BYTES_PER_FRAME = 256 << 10;
@@ -54,19 +58,24 @@ class SessionFuzzTest {
         long seed = firstSeed;
         Tally tally = new Tally();
         while (tally.frames < frames) {
-            SteppedBroker broker = new SteppedBroker();
+            List<SteppedBroker> brokers = new ArrayList<>();
             List<WeakReference<Connection>> ended = new ArrayList<>();
-            for (int i = 0; i < CONVERSATIONS_PER_BROKER && tally.frames < frames; i++) {
-                ended.add(converse(broker, seed++, tally));
+            while (brokers.size() < BROKERS_PER_COLLECTION && tally.frames < frames) {
+                SteppedBroker broker = new SteppedBroker();
+                brokers.add(broker);
+                for (int i = 0; i < CONVERSATIONS_PER_BROKER && tally.frames < frames; i++) {
+                    ended.add(converse(broker, seed++, tally));
+                }
+                assertThat(broker.backlog()).isZero();
+                assertThat(broker.vhost().queues())
+                        .as("left behind by connections before seed %d", seed)
+                        .noneMatch(queue -> queue.isExclusive());
             }
-            assertThat(broker.backlog()).isZero();
-            assertThat(broker.vhost().queues())
-                    .as("left behind by connections before seed %d", seed)
-                    .noneMatch(queue -> queue.isExclusive());
             System.gc();
             assertThat(ended.stream().filter(machine -> machine.get() != null))
                     .as("connections that something holds on to, before seed %d", seed)
                     .hasSizeLessThanOrEqualTo(1); // The last one may still be on the stack.
+            Reference.reachabilityFence(brokers);
         }
         assertThat(tally.opened)
                 .as("most conversations get beyond the handshake")
@@ -157,7 +166,6 @@ class SessionFuzzTest {
     }
 
     private static long allocatedBytes() {
-        return ((com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean())
-                .getThreadAllocatedBytes(Thread.currentThread().getId());
+        return THREADS.getCurrentThreadAllocatedBytes();
     }
 }
