@@ -364,7 +364,7 @@
           <configuration>
             <trimStackTrace>false</trimStackTrace>
             <excludedGroups>${excluded.tests}</excludedGroups>
-            <argLine>-Xmx2g -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler}</argLine>
+            <argLine>-Xmx2g -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler} -Dtest.fork=${surefire.forkNumber}</argLine>
           </configuration>
         </plugin>
         <plugin>
@@ -374,7 +374,7 @@
             <!-- Most of them wait for processes that were killed or cut off. In this order no long one comes last. -->
             <forkCount>3</forkCount>
             <runOrder>reversealphabetical</runOrder>
-            <argLine>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler}</argLine>
+            <argLine>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler} -Dtest.fork=${surefire.forkNumber}</argLine>
           </configuration>
           <executions>
             <execution>

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -139,12 +138,6 @@ class HttpOverloadTest {
         }
     }
 
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
-    }
-
     private Process start(int http, int https, int prometheus) throws Exception {
         TestCertificate certificate = TestCertificate.of(folder, "own", 10);
         return new ProcessBuilder(
@@ -190,9 +183,9 @@ class HttpOverloadTest {
 
     @Test
     void othersAreServedWhileSlowClientsAreCutOff() throws Exception {
-        int http = freePort();
-        int https = freePort();
-        int prometheus = freePort();
+        int http = Ports.free();
+        int https = Ports.free();
+        int prometheus = Ports.free();
         Process broker = start(http, https, prometheus);
         List<Trickler> all = new ArrayList<>();
         ConnectionFactory factory = new ConnectionFactory();

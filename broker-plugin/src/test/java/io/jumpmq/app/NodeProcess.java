@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -21,7 +20,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -40,12 +38,12 @@ final class NodeProcess {
     private static final long MAX_STEP_NANOS = TimeUnit.SECONDS.toNanos(25);
 
     final String name;
-    final int clusterPort = freePort();
+    final int clusterPort = Ports.free();
     private final Path folder;
     private final String host;
     private final List<String> javaOptions;
-    private final int amqpPort = freePort();
-    private final int httpPort = freePort();
+    private final int amqpPort = Ports.free();
+    private final int httpPort = Ports.free();
     private @Nullable Process process;
 
     NodeProcess(String name, Path folder) {
@@ -59,18 +57,6 @@ final class NodeProcess {
         this.host = host;
         this.javaOptions =
                 Stream.concat(Stream.of("-Xmx256m"), Stream.of(javaOptions)).toList();
-    }
-
-    /** None of those that systems give to outgoing connections: one of these might take it before the node does. */
-    private static int freePort() {
-        while (true) {
-            int port = ThreadLocalRandom.current().nextInt(20_000, 32_000);
-            try (ServerSocket socket = new ServerSocket(port)) {
-                return socket.getLocalPort();
-            } catch (IOException e) {
-                // Another one.
-            }
-        }
     }
 
     /** Starts it, and does not wait. */

@@ -2,9 +2,9 @@ package io.jumpmq.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.app.Ports;
 import io.jumpmq.app.TestCertificate;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,18 +35,10 @@ class ReadmeIT {
     @TempDir
     Path folder = Path.of("");
 
-    private final int amqp = freePort();
-    private final int http = freePort();
-    private final int https = freePort();
+    private final int amqp = Ports.free();
+    private final int http = Ports.free();
+    private final int https = Ports.free();
     private @Nullable Process server;
-
-    private static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new AssertionError(e);
-        }
-    }
 
     private static List<Example> examples() throws IOException {
         List<Example> all = new ArrayList<>();
