@@ -11,7 +11,6 @@ import io.jumpmq.session.ConnectionSettings;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.lang.management.ManagementFactory;
-import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,7 +65,6 @@ class SessionFuzzTest {
                 for (int i = 0; i < CONVERSATIONS_PER_BROKER && tally.frames < frames; i++) {
                     ended.add(converse(broker, seed++, tally));
                 }
-                assertThat(broker.backlog()).isZero();
                 assertThat(broker.vhost().queues())
                         .as("left behind by connections before seed %d", seed)
                         .noneMatch(queue -> queue.isExclusive());
@@ -75,7 +73,7 @@ class SessionFuzzTest {
             assertThat(ended.stream().filter(machine -> machine.get() != null))
                     .as("connections that something holds on to, before seed %d", seed)
                     .hasSizeLessThanOrEqualTo(1); // The last one may still be on the stack.
-            Reference.reachabilityFence(brokers);
+            assertThat(brokers).allMatch(broker -> broker.backlog() == 0); // Only now, so that they live on.
         }
         assertThat(tally.opened)
                 .as("most conversations get beyond the handshake")
