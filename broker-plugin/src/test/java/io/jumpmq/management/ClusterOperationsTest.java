@@ -49,6 +49,11 @@ class ClusterOperationsTest {
                 3,
                 folder,
                 Map.of("cluster.secret_file", folder.resolve("secret").toString(), "cluster.await", "all")));
+        for (JumpMq node : NODES) {
+            await().untilAsserted(
+                            () -> assertThat(Api.of(node).get("cluster").json().findValuesAsText("role"))
+                                    .containsExactlyInAnyOrder("leader", "follower", "follower"));
+        }
     }
 
     @AfterAll
