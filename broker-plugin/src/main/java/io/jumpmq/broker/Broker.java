@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.queue.WriteBehind;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogObserver;
@@ -77,6 +78,7 @@ public final class Broker implements CatalogObserver {
     private final List<SocketCounters> sockets;
     private final List<DeathCounters> deaths;
     private final List<Throttle> throttles;
+private final List<WriteBehind> writeBehinds;
     private volatile @Nullable MessageFormat traceFormat;
 
     /** A broker without virtual hosts and users, all of whose queues run here. */
@@ -115,6 +117,7 @@ public final class Broker implements CatalogObserver {
         this.sockets = this.loops.stream().map(loop -> SocketCounters.ofLoop()).toList();
         this.deaths = this.loops.stream().map(loop -> new DeathCounters()).toList();
         this.throttles = this.loops.stream().map(loop -> new Throttle()).toList();
+this.writeBehinds = this.loops.stream().map(WriteBehind::new).toList();
     }
 
     /** One that does nothing, and knows the users of this one: they may log in while it is stopped. Any thread. */
@@ -236,7 +239,11 @@ public final class Broker implements CatalogObserver {
         return throttles.get(loop.index());
     }
 
-    /** What comes and goes. */
+    WriteBehind writeBehind(Loop loop) {
+return writeBehinds.get(loop.index());
+}
+
+/** What comes and goes. */
     public NodeCounters events() {
         return events;
     }

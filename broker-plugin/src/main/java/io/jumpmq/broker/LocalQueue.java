@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.queue.WriteBehindLog;
 import io.jumpmq.broker.DeathCounters.Strategy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
@@ -64,7 +65,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     private final QueueRecord queue;
     private final long id;
     private final Loop home;
-    private final MessageQueue core;
+    private final WriteBehindLog log;
+private final MessageQueue core;
 
     /** When the earliest of the alarms that are set goes off. */
     private long alarmMillis = NEVER;
@@ -111,11 +113,12 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         this.queue = queue;
         this.id = id;
         this.home = home;
-        this.core = new MessageQueue(
+        this.log = new WriteBehindLog(broker.store().open(id, home, this), broker.writeBehind(home));
+this.core = new MessageQueue(
                 queue.name(),
                 queue.settings(),
                 this,
-                broker.store().open(id, home, this),
+                log,
                 broker.catalogLoop().nowMillis()); // Whose turn it is.
         this.deliveries =
                 new DeadLetterDeliveries(broker.catalog(), broker.memory(), queue, home, this::onDeadLetterAnswered);
@@ -392,7 +395,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public void durable(long position) {
-        core.durable(position);
+        log.durable(position);
+core.durable(position);
     }
 
     @Override
@@ -429,10 +433,13 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         home.submit(run, () -> core.pageOut(0));
     }
 
-    /** {@link MessageQueue#noteSeen}. Any thread. */
+    /** The broker stops: {@link MessageQueue#noteSeen}. Any thread. */
     CompletableFuture<Long> noteSeen() {
         CompletableFuture<Long> seen = new CompletableFuture<>();
-        home.submit(run, () -> seen.complete(core.noteSeen()));
+        home.submit(run, () -> {
+log.stop();
+seen.complete(core.noteSeen());
+});
         return seen;
     }
 
@@ -459,7 +466,12 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         }
 
         @Override
-        public void refused() {
+        public int unconfirmed() {
+return publication.unconfirmed();
+}
+
+@Override
+public void refused() {
             publication.answer(home, PublishOutcome.REFUSED);
         }
     }

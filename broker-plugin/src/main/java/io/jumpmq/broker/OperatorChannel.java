@@ -92,7 +92,7 @@ public final class OperatorChannel {
         if (!Publisher.count(counters, exchange, queues, false)) {
             return false;
         }
-        publisher.send(message, queues, 0, settlement);
+        publisher.send(message, queues, 0, 0, settlement);
         return true;
     }
 

@@ -99,10 +99,11 @@ public final class Publisher {
      * Hands a message over to queues, of which there are some, and collects their answers.
      *
      * @param sequenceNumber for whoever is told
+     * @param unconfirmed see {@link Publication#unconfirmed}
      * @param settlement told when all have answered
      */
-    public void send(Message message, QueuePort[] queues, long sequenceNumber, Publication.Settlement settlement) {
-        Publication publication = new Publication(message, sequenceNumber, queues.length, loop, settlement);
+    public void send(Message message, QueuePort[] queues, long sequenceNumber, int unconfirmed, Publication.Settlement settlement) {
+        Publication publication = new Publication(message, sequenceNumber, unconfirmed, queues.length, loop, settlement);
         for (QueuePort queue : queues) {
             queue.publish(loop, publication);
         }

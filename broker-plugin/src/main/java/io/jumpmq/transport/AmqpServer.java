@@ -152,7 +152,7 @@ public final class AmqpServer implements BrokerListener, AutoCloseable {
                         ids.incrementAndGet(),
                         protocols,
                         loops.of(channel.eventLoop()),
-                        loops.coalescing(channel.eventLoop()),
+                        loops.sockets(channel.eventLoop()),
                         broker,
                         authenticator,
                         settings,

@@ -54,7 +54,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private final long id;
     private final List<Protocol> protocols;
     private final Loop loop;
-    private final Coalescing coalescing;
+    private final LoopSockets sockets;
     private final Broker broker;
     private final Authenticator authenticator;
     private final ConnectionSettings settings;
@@ -96,7 +96,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             long id,
             List<Protocol> protocols,
             Loop loop,
-            Coalescing coalescing,
+            LoopSockets sockets,
             Broker broker,
             Authenticator authenticator,
             ConnectionSettings settings,
@@ -106,7 +106,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         this.id = id;
         this.protocols = protocols;
         this.loop = loop;
-        this.coalescing = coalescing;
+        this.sockets = sockets;
         this.broker = broker;
         this.counters = SocketCounters.ofConnection(broker.socketCounters(loop));
         this.authenticator = authenticator;
@@ -171,7 +171,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf read = (ByteBuf) message;
         counters.received(read.readableBytes());
-        coalescing.found(read.readableBytes());
+        sockets.coalescing().found(read.readableBytes());
         if (lingering != null) {
             lingering.drop(read);
             return;

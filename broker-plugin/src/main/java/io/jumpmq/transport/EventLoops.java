@@ -1,5 +1,10 @@
 package io.jumpmq.transport;
 
+import io.netty.channel.IoEventLoop;
+import java.util.concurrent.Executor;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
+import java.util.function.Function;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.SteadyClock;
@@ -30,11 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class EventLoops implements AutoCloseable {
     private static final long STOP_SECONDS = 5;
 
-    /** How long a loop sleeps that is woken for very little; the kernel adds up to 50 µs (a timer's slack on Linux). */
-    private static final long PAUSE_NANOS = 100_000;
-
-    /** A read that finds this much is worth its round. */
-    private static final long FULL_BATCH_BYTES = 16 << 10;
+    
 
     private final EventLoopGroup group;
     private final EventLoopGroup catalogGroup;
@@ -42,7 +43,7 @@ public final class EventLoops implements AutoCloseable {
     private final List<Loop> loops = new ArrayList<>();
     private final IdentityHashMap<EventExecutor, Loop> byExecutor = new IdentityHashMap<>();
     private final IdentityHashMap<Loop, EventLoop> threads = new IdentityHashMap<>();
-    private final IdentityHashMap<EventExecutor, Coalescing> coalescings = new IdentityHashMap<>();
+    private final List<SocketLoop> socketLoops = new ArrayList<>();
 
     /**
      * Starts nothing yet: a thread starts with its loop's first task.
@@ -50,13 +51,21 @@ public final class EventLoops implements AutoCloseable {
      * @param onDefect told, by the loop, of what nobody expected and nobody answered for: the broker has to end
      */
     public EventLoops(int count, SteadyClock clock, Consumer<Throwable> onDefect) {
-        IoHandlerFactory sockets = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-        IoHandlerFactory coalesced = executor -> {
-            Coalescing coalescing = new Coalescing(PAUSE_NANOS, FULL_BATCH_BYTES);
-            coalescings.put((EventExecutor) executor, coalescing);
-            return new CoalescingIoHandler(sockets.newHandler(executor), coalescing, onDefect);
-        };
-        group = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("jumpmq-loop"), coalesced);
+ this(count, clock, onDefect, busyNanos -> new ThreadSharing(busyNanos, System.nanoTime())::isShared);
+ }
+
+ /** @param sharing makes the rule for {@link HostLoop} of how long all threads have worked */
+ EventLoops(int count, SteadyClock clock, Consumer<Throwable> onDefect, Function<LongSupplier, LongPredicate> sharing) {
+ IoHandlerFactory sockets = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+        // The JDK's selectors let go of a socket only when they are next asked, which one that sleeps is not.
+ boolean mayShare = count > 1 && Epoll.isAvailable() && SocketLoop.isTimed();
+ LongPredicate isShared = mayShare ? sharing.apply(this::busyNanos) : now -> false;
+ group = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("jumpmq-loop"), sockets) {
+ @Override
+ protected IoEventLoop newChild(Executor executor, IoHandlerFactory selectors, Object... unused) {
+ return addLoop(new SocketLoop.Parts(this, executor, selectors, onDefect), isShared);
+ }
+ };
         for (EventExecutor executor : group) {
             Loop loop = new Loop(loops.size(), new NettyLoopThread((EventLoop) executor, clock, onDefect));
             loops.add(loop);
@@ -70,7 +79,21 @@ public final class EventLoops implements AutoCloseable {
         threads.put(catalogLoop, thread);
     }
 
-    /** The loops in their order. */
+    private SocketLoop addLoop(SocketLoop.Parts parts, LongPredicate isShared) {
+ SocketLoop loop = socketLoops.isEmpty() ? new HostLoop(parts, isShared) : ((HostLoop) socketLoops.get(0)).newGuest(parts);
+ socketLoops.add(loop);
+ return loop;
+ }
+
+ private long busyNanos() {
+ long sum = 0;
+ for (SocketLoop loop : socketLoops) {
+ sum += loop.busyNanos();
+ }
+ return sum;
+ }
+
+ /** The loops in their order. */
     public List<Loop> loops() {
         return List.copyOf(loops);
     }
@@ -84,9 +107,9 @@ public final class EventLoops implements AutoCloseable {
         return known(byExecutor, eventLoop);
     }
 
-    Coalescing coalescing(EventLoop eventLoop) {
-        return known(coalescings, eventLoop);
-    }
+    LoopSockets sockets(EventLoop eventLoop) {
+return socketLoops.get(of(eventLoop).index()).sockets();
+}
 
     private static <K, T> T known(IdentityHashMap<K, T> all, K loop) {
         T its = all.get(loop);
@@ -101,9 +124,9 @@ public final class EventLoops implements AutoCloseable {
         return known(threads, loop);
     }
 
-    /** What is told of how much each read on a loop brings; null for that of the catalog, which does not pause. */
+    /** What is to be told now of how much a read on a loop has brought; null for that of the catalog, which does not pause. */
     public @Nullable Coalescing coalescing(Loop loop) {
-        return coalescings.get(thread(loop));
+        return thread(loop) instanceof SocketLoop its ? its.sockets().coalescing() : null;
     }
 
     EventLoopGroup group() {

@@ -56,7 +56,12 @@ final class NettyLoopThread implements LoopThread {
     }
 
     @Override
-    public long wallMillis() {
+    public long nanoTime() {
+return System.nanoTime();
+}
+
+@Override
+public long wallMillis() {
         return clock.wallMillis();
     }
 

@@ -70,7 +70,12 @@ public final class Loop {
         return turnMillis;
     }
 
-    /** The time for people, in milliseconds since 1970; it follows the machine's clock. */
+    /** Nanoseconds since any fixed moment, for how long something takes: read anew with each call. */
+ public long nanoTime() {
+ return thread.nanoTime();
+ }
+
+ /** The time for people, in milliseconds since 1970; it follows the machine's clock. */
     public long wallMillis() {
         return thread.wallMillis();
     }

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.loop;
 
+import java.util.concurrent.TimeUnit;
 /** What a loop runs on: one thread, its clock and its timer. The rim provides it; tests step through a simulated one. */
 public interface LoopThread {
     /** Has the thread run {@code task} after what it was given before. Any thread may call this. */
@@ -16,7 +17,12 @@ public interface LoopThread {
         return nowMillis();
     }
 
-    /** How long it has worked, in nanoseconds of a processor; -1: it cannot tell. Any thread may call this. */
+    /** Nanoseconds since any fixed moment, for how long something takes. */
+ default long nanoTime() {
+ return TimeUnit.MILLISECONDS.toNanos(nowMillis());
+ }
+
+ /** How long it has worked, in nanoseconds of a processor; -1: it cannot tell. Any thread may call this. */
     default long busyNanos() {
         return -1;
     }

@@ -24,7 +24,8 @@ public final class Publication implements Sized {
 
     private final Message message;
     private final long sequenceNumber;
-    private final Loop publisherLoop;
+    private final int unconfirmed;
+private final Loop publisherLoop;
     private final Settlement settlement;
     private int open;
     private PublishOutcome worst = PublishOutcome.ACCEPTED;
@@ -35,7 +36,13 @@ public final class Publication implements Sized {
      * @param sequenceNumber the publisher's own mark; nothing here looks at it
      */
     public Publication(Message message, long sequenceNumber, int queues, Loop publisherLoop, Settlement settlement) {
-        this.message = message;
+ this(message, sequenceNumber, 0, queues, publisherLoop, settlement);
+ }
+
+ /** One whose publisher has so many {@linkplain #unconfirmed unconfirmed}. */
+ public Publication(Message message, long sequenceNumber, int unconfirmed, int queues, Loop publisherLoop, Settlement settlement) {
+ this.message = message;
+ this.unconfirmed = unconfirmed;
         this.sequenceNumber = sequenceNumber;
         this.open = queues;
         this.publisherLoop = publisherLoop;
@@ -55,7 +62,15 @@ public final class Publication implements Sized {
         return sequenceNumber;
     }
 
-    /** One queue answers, from this loop. Each does so once. */
+    /**
+     * For how many confirms a client waited when it published this, its own among them. 0 if it asked for none, or nobody knows: then the
+     * message is {@linkplain WriteBehindLog written at once}.
+     */
+ public int unconfirmed() {
+ return unconfirmed;
+ }
+
+ /** One queue answers, from this loop. Each does so once. */
     public void answer(Loop from, PublishOutcome outcome) {
         Receiver<Publication> answer = switch (outcome) {
             case ACCEPTED -> ACCEPTED;

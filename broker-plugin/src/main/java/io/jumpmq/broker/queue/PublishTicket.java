@@ -4,13 +4,18 @@ import org.jspecify.annotations.Nullable;
 
 /** What the publisher of one message is told by one queue: exactly one of these, once. Called on the queue's loop. */
 public interface PublishTicket {
-    /** The queue has taken over: the message is stored if it has to be. */
+    /** The queue has taken over: the message is stored if it has to be, or has left it for good. */
     void accepted();
 
     /** The queue is full and refuses new messages. */
     void refused();
 
-    /** Says that it is accepted, if somebody wants to know. */
+    /** {@link Publication#unconfirmed}. */
+ default int unconfirmed() {
+ return 0;
+ }
+
+ /** Says that it is accepted, if somebody wants to know. */
     static void accept(@Nullable PublishTicket ticket) {
         if (ticket != null) {
             ticket.accepted();

@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /** What a queue's messages take: which of them its log has, how many of all are persistent, and what headers take in memory. */
 final class QueueStorage {
-    private final MessageLog log;
+    /** Before all positions. */
+private static final long NOTHING = -1;
+
+private final MessageLog log;
 
     private int persistent;
     private long persistentBytes;
@@ -14,7 +17,7 @@ final class QueueStorage {
     /** Of all messages that take memory. */
     private long headerBytes;
 
-    /** Entries whose publishers wait for the log, in the order of their positions. */
+    /** Entries whose publishers wait for the log, in the order of their positions. What the log is not to hold only waits for those before it. */
     private final ArrayDeque<QueueEntry> becomingDurable = new ArrayDeque<>();
 
     QueueStorage(MessageLog log) {
@@ -40,10 +43,10 @@ final class QueueStorage {
     void append(QueueEntry entry, @Nullable PublishTicket ticket) {
         entry.logged = true;
         countPersistent(entry);
-        if (log.append(entry, true)) {
-            PublishTicket.accept(ticket);
-        } else if (ticket != null) {
-            entry.ticket = ticket;
+        entry.ticket = ticket;
+if (log.append(entry, true)) {
+accept(entry);
+} else if (ticket != null) {
             becomingDurable.add(entry);
         }
     }
@@ -63,14 +66,17 @@ final class QueueStorage {
     /** The log says that everything up to and including this position is durable. */
     void durable(long position) {
         QueueEntry entry = becomingDurable.peek();
-        while (entry != null && entry.position() <= position) {
-            becomingDurable.remove();
-            PublishTicket ticket = entry.ticket;
-            entry.ticket = null;
-            PublishTicket.accept(ticket);
-            entry = becomingDurable.peek();
-        }
-    }
+        while (entry != null && (entry.position() <= position || !entry.logged)) {
+ accept(becomingDurable.remove());
+ entry = becomingDurable.peek();
+ }
+ }
+
+ private static void accept(QueueEntry entry) {
+ PublishTicket ticket = entry.ticket;
+ entry.ticket = null;
+ PublishTicket.accept(ticket);
+ }
 
     void countPersistent(QueueEntry entry) {
         entry.persistent = true;
@@ -127,12 +133,14 @@ final class QueueStorage {
         uncountHeaders(entry);
     }
 
-    /** An entry is gone. */
+    /** An entry is gone. No crash can lose it any more: its publisher need not wait for the log. */
     void forget(QueueEntry entry) {
         release(entry);
         if (entry.logged) {
             entry.logged = false;
             log.delete(entry.position());
+accept(entry);
+durable(NOTHING);
         }
     }
 

@@ -62,27 +62,27 @@ final class HostedPublishes implements ConfirmWindow.Output {
 
     void publish(long id, QueuePort queue, ByteBuf in) {
         int start = in.readerIndex();
-        boolean isAwaited = in.readBoolean();
-        publish(id, queue, reader.read(in), isAwaited, nextNumber(), in.readerIndex() - start);
+        int awaited = in.readUnsignedByte();
+        publish(id, queue, reader.read(in), awaited, nextNumber(), in.readerIndex() - start);
     }
 
     /** Reads a message that has to wait for its queue. What this answers publishes it; until then, it takes room. */
     Runnable early(long id, Supplier<QueuePort> queue, ByteBuf in) {
         int start = in.readerIndex();
-        boolean isAwaited = in.readBoolean();
+        int awaited = in.readUnsignedByte();
         Message message = reader.read(in);
         long number = nextNumber();
         int bytes = in.readerIndex() - start;
-        return () -> publish(id, queue.get(), message, isAwaited, number, bytes);
+        return () -> publish(id, queue.get(), message, awaited, number, bytes);
     }
 
-    private void publish(long id, QueuePort queue, Message message, boolean isAwaited, long number, int bytes) {
+    private void publish(long id, QueuePort queue, Message message, int awaited, long number, int bytes) {
         if (queue.isThrottled() && throttled.put(id, queue) == null) {
             tellThrottle(id, true);
         }
         receivedBytes += bytes;
-        if (isAwaited) {
-            queue.publish(loop, new Publication(message, number, 1, loop, settlement));
+        if (awaited != Awaited.NOT) {
+            queue.publish(loop, new Publication(message, number, Awaited.unconfirmed(awaited), 1, loop, settlement));
         } else {
             queue.publish(loop, message);
             window.settle(number, true);

@@ -139,9 +139,10 @@ final class ChannelPublishing {
                 confirms.settle(confirms.open(), PublishOutcome.ACCEPTED);
             }
         } else if (mode instanceof ConfirmMode confirms) {
-            publisher.send(message, queues, confirms.open(), mandatory ? mandatoryConfirmed : confirmed);
+            long number = confirms.open();
+publisher.send(message, queues, number, confirms.unconfirmed(), mandatory ? mandatoryConfirmed : confirmed);
         } else if (mandatory) {
-            publisher.send(message, queues, 0, mandatorySettled);
+            publisher.send(message, queues, 0, 0, mandatorySettled);
         } else {
             publisher.send(message, queues);
         }
@@ -160,7 +161,7 @@ final class ChannelPublishing {
                 : named(names);
         if (isRoutable(exchange, message, mandatory, queues)) {
             commit.sent();
-            publisher.send(message, queues, 0, commit);
+            publisher.send(message, queues, 0, 0, commit);
         }
     }
 

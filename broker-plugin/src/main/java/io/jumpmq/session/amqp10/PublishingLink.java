@@ -191,7 +191,7 @@ final class PublishingLink implements LinkMachine {
             publisher.send(message, queues);
         } else {
             unconfirmed++;
-            publisher.send(message, queues, 0, (publication, outcome) -> onOutcome(delivery, outcome));
+            publisher.send(message, queues, 0, unconfirmed, (publication, outcome) -> onOutcome(delivery, outcome));
         }
     }
 

@@ -1,0 +1,23 @@
+package io.jumpmq.cluster.queue;
+
+import io.jumpmq.broker.queue.Publication;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The byte before a published message. 0: nobody wants an answer; else 1 and the number of bits of {@link Publication#unconfirmed}. For
+ * nodes of older versions it is a boolean.
+ */
+final class Awaited {
+    static final int NOT = 0;
+
+    private Awaited() {}
+
+    static int of(@Nullable Publication publication) {
+        return publication == null ? NOT : 1 + Integer.SIZE - Integer.numberOfLeadingZeros(publication.unconfirmed());
+    }
+
+    /** Rounded down to a power of two. */
+    static int unconfirmed(int awaited) {
+        return awaited <= 1 ? 0 : 1 << (Math.min(awaited, Integer.SIZE) - 2);
+    }
+}

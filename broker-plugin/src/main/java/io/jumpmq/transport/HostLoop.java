@@ -1,0 +1,115 @@
+package io.jumpmq.transport;
+
+import io.netty.channel.IoHandlerContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongPredicate;
+
+/**
+ * The first loop, whose thread runs {@linkplain GuestLoop the others} as well while there is little to do: then a message that goes
+ * from one loop to another wakes nobody. See {@code docs/decisions/0026-loops-share-a-thread.md}.
+ */
+final class HostLoop extends SocketLoop {
+    /** To a queue, to a consumer, and what these answer: all before the sockets are asked again. */
+    private static final int MAX_HOPS = 4;
+
+    private final LongPredicate isShared;
+    private final List<GuestLoop> others = new ArrayList<>();
+    private final List<GuestLoop> guests = new ArrayList<>();
+    private final IoHandlerContext agenda = new Agenda();
+    private volatile boolean isInviting;
+
+    /** @param isShared whether loops are to share a thread at a time of {@link System#nanoTime}; asked by this one's in each round */
+    HostLoop(Parts parts, LongPredicate isShared) {
+        super(parts);
+        this.isShared = isShared;
+    }
+
+    /** One more loop that may come here. Before any runs. */
+    GuestLoop newGuest(Parts parts) {
+        GuestLoop other = new GuestLoop(parts, this);
+        others.add(other);
+        return other;
+    }
+
+    /** Whether the others should come. Any thread. */
+    boolean isInviting() {
+        return isInviting;
+    }
+
+    /** A loop has left its thread. On this one's. */
+    void receive(GuestLoop guest) {
+        if (isInviting) {
+            guest.moveIn(this);
+            guests.add(guest);
+        } else {
+            guest.sendHome();
+        }
+    }
+
+    @Override
+    protected void run() {
+        try {
+            super.run();
+        } finally {
+            dismiss();
+        }
+    }
+
+    @Override
+    protected int runIo() {
+        boolean shared = isShared.test(System.nanoTime());
+        if (shared && !isInviting) {
+            isInviting = true;
+            others.forEach(other -> other.sockets().wakeup());
+        } else if (!shared && isInviting) {
+            dismiss();
+        }
+        int handled = sockets().run(agenda);
+        boolean more = !guests.isEmpty();
+        for (int hop = 0; more && hop < MAX_HOPS; hop++) {
+            more = runSomeTasks();
+        }
+        return handled;
+    }
+
+    private boolean runSomeTasks() {
+        boolean any = hasTasks() && runAllTasks(0);
+        long now = ticker().nanoTime();
+        for (int i = 0; i < guests.size(); i++) {
+            any |= guests.get(i).runSomeTasks(now);
+        }
+        return any;
+    }
+
+    private void dismiss() {
+        isInviting = false;
+        for (GuestLoop guest : guests) {
+            guest.moveOut();
+            guest.sendHome();
+        }
+        guests.clear();
+    }
+
+    /** When this loop or one of its guests has something to do. */
+    private final class Agenda implements IoHandlerContext {
+        @Override
+        public boolean canBlock() {
+            return !hasTasks() && deadlineNanos() > ticker().nanoTime();
+        }
+
+        @Override
+        public long delayNanos(long currentTimeNanos) {
+            return Math.max(0, deadlineNanos() - (currentTimeNanos - ticker().initialNanoTime()));
+        }
+
+        @Override
+        public long deadlineNanos() {
+            long deadline = HostLoop.this.deadlineNanos();
+            for (int i = 0; i < guests.size(); i++) {
+                deadline = Math.min(deadline, guests.get(i).dueNanos());
+            }
+            return deadline;
+        }
+    }
+}

@@ -1,0 +1,164 @@
+package io.jumpmq.transport;
+
+import io.jumpmq.broker.loop.Coalescing;
+import io.netty.channel.IoHandle;
+import io.netty.channel.IoHandler;
+import io.netty.channel.IoHandlerContext;
+import io.netty.channel.IoOps;
+import io.netty.channel.IoRegistration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A loop's sockets: asked a little later when {@link Coalescing} says so, and watched together with those of another loop while that
+ * one's thread runs both. For the thread that runs the loop.
+ */
+final class LoopSockets implements IoHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(LoopSockets.class);
+
+    /** How long a loop sleeps that is woken for very little; the kernel adds up to 50 µs (a timer's slack on Linux). */
+    private static final long PAUSE_NANOS = 100_000;
+
+    /** A read that finds this much is worth its round. */
+    private static final long FULL_BATCH_BYTES = 16 << 10;
+
+    private final IoHandler selector;
+    private final Consumer<Throwable> onFatal;
+    private final Coalescing coalescing = new Coalescing(PAUSE_NANOS, FULL_BATCH_BYTES);
+    private final Set<Registration> registrations = new HashSet<>();
+
+    /** Whose selector has these sockets. */
+    private volatile LoopSockets watcher = this;
+
+    LoopSockets(IoHandler selector, Consumer<Throwable> onFatal) {
+        this.selector = selector;
+        this.onFatal = onFatal;
+    }
+
+    /** What is to be told how much a read has brought, for now. */
+    Coalescing coalescing() {
+        return watcher.coalescing;
+    }
+
+    /** Nobody watches the sockets until they are {@linkplain #attach attached}; the kernel keeps what comes meanwhile. */
+    void detach() {
+        registrations.removeIf(registration -> !registration.current.cancel());
+    }
+
+    /** Has the sockets watched with those of a loop, on its thread. */
+    void attach(LoopSockets to) {
+        watcher = to;
+        List.copyOf(registrations).forEach(Registration::renew);
+    }
+
+    @Override
+    public int run(IoHandlerContext context) {
+        long now = System.nanoTime();
+        if (context.canBlock()) {
+            long pause = coalescing.nextPause(now);
+            if (pause > 0 && context.delayNanos(now) > pause) {
+                LockSupport.parkNanos(this, pause);
+            }
+        }
+        try {
+            return selector.run(context);
+        } catch (Error e) {
+            onFatal.accept(e); // It is the end of this thread, and with it of all its queues.
+            throw e;
+        }
+    }
+
+    @Override
+    public void initialize() {
+        selector.initialize();
+    }
+
+    @Override
+    public void prepareToDestroy() {
+        selector.prepareToDestroy();
+    }
+
+    @Override
+    public void destroy() {
+        selector.destroy();
+    }
+
+    @Override
+    public IoRegistration register(IoHandle handle) throws Exception {
+        Registration registration = new Registration(handle, watcher.selector.register(handle));
+        registrations.add(registration);
+        return registration;
+    }
+
+    /** Any thread. */
+    @Override
+    public void wakeup() {
+        watcher.selector.wakeup();
+    }
+
+    @Override
+    public boolean isCompatible(Class<? extends IoHandle> handleType) {
+        return selector.isCompatible(handleType);
+    }
+
+    /** The same for its channel, whichever selector has the socket. */
+    private final class Registration implements IoRegistration {
+        private final IoHandle handle;
+        private IoRegistration current;
+        private @Nullable IoOps interest;
+
+        Registration(IoHandle handle, IoRegistration current) {
+            this.handle = handle;
+            this.current = current;
+        }
+
+        void renew() {
+            try {
+                current = watcher.selector.register(handle);
+                if (interest != null) {
+                    current.submit(interest);
+                }
+            } catch (Exception e) {
+                LOG.warn("A socket cannot be watched any more, and is closed: {}", e.getMessage());
+                close();
+            }
+        }
+
+        private void close() {
+            try {
+                handle.close();
+            } catch (Exception e) {
+                LOG.debug("It could not be closed either", e);
+            }
+        }
+
+        @Override
+        @SuppressWarnings("TypeParameterUnusedInFormals") // Netty's signature.
+        public <T> T attachment() {
+            return current.attachment();
+        }
+
+        @Override
+        public long submit(IoOps ops) {
+            interest = ops;
+            return current.submit(ops);
+        }
+
+        @Override
+        public boolean isValid() {
+            return current.isValid();
+        }
+
+        @Override
+        public boolean cancel() {
+            registrations.remove(this);
+            return current.cancel();
+        }
+    }
+}
