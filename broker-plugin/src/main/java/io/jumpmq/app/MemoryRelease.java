@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import java.util.List;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
@@ -16,30 +17,68 @@ import org.slf4j.LoggerFactory;
  * takes, so it is done once, in a lull, and not at all while much is in use.
  */
 final class MemoryRelease {
-    private static final long LOOK_SECONDS = 10;
+    private static final long LOOK_MILLIS = 500;
 
-    /** Little happens when there were so many times fewer collections since the last look than at most, or hardly any. */
+/** A lull is told over so many looks. */
+static final int LOOKS_PER_PERIOD = 20;
+
+    /** Little happens when there were so many times fewer collections in a period than at most, or hardly any. */
     private static final long LULL = 8;
 
     /** By how much the heap has to have grown to be worth it. */
     private static final long GROWN_BYTES = 16 << 20;
 
-    /** It takes about a millisecond for each MiB in use. */
+    /** A heap that is so much larger than it has been holds a backlog, or has held one. */
+private static final long SWOLLEN_BYTES = 48 << 20;
+
+/** After so many collections in a period that backlog may be gone. */
+private static final long BURST_COLLECTIONS = 32;
+
+/** With less allocated between two looks, hardly any client is at work. */
+private static final long STILL_BYTES = 512 << 10;
+
+/** It takes about a millisecond for each MiB in use. */
     private static final long MAX_USED_BYTES = 256L << 20;
 
-    private static final String MIN_FREE = "MinHeapFreeRatio";
+    private static final List<GarbageCollectorMXBean> COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans();
+private static final String MIN_FREE = "MinHeapFreeRatio";
     private static final String MAX_FREE = "MaxHeapFreeRatio";
     private static final String FREE_PERCENT_AT_REST = "20";
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
-    private long collections;
-    private long most;
-    private long settledBytes;
+    private Heap last;
+private long settledBytes;
+private long leastBytes;
+private int looks;
+private long periodBegan;
+private long most;
 
-    /** Looks now and then, as long as the process lives. */
+/**
+     * The heap at one look.
+     *
+     * @param collections since the start
+     * @param bytes what it takes of the machine's memory
+     */
+record Heap(long collections, long usedBytes, long bytes) {
+static Heap now() {
+MemoryUsage usage = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
+long collections = 0;
+for (GarbageCollectorMXBean collector : COLLECTORS) {
+collections += collector.getCollectionCount();
+}
+return new Heap(collections, usage.getUsed(), usage.getCommitted());
+}
+}
+
+    MemoryRelease(Heap first) {
+last = first;
+leastBytes = first.bytes;
+}
+
+/** Looks now and then, as long as the process lives. */
     static void start() {
-        Thread thread = new Thread(new MemoryRelease()::run, "jumpmq-memory");
+        Thread thread = new Thread(new MemoryRelease(Heap.now())::run, "jumpmq-memory");
         thread.setDaemon(true);
         thread.start();
     }
@@ -47,12 +86,11 @@ final class MemoryRelease {
     private void run() {
         try {
             while (true) {
-                TimeUnit.SECONDS.sleep(LOOK_SECONDS);
-                MemoryUsage heap = heap();
-                if (isDue(countCollections(), heap.getCommitted()) && heap.getUsed() <= MAX_USED_BYTES) {
+                Thread.sleep(LOOK_MILLIS);
+if (isDue(Heap.now())) {
                     shrinkHeap();
                     trimNativeHeap();
-                    settled(heap().getCommitted());
+                    settled(Heap.now());
                 }
             }
         } catch (InterruptedException e) {
@@ -85,32 +123,33 @@ final class MemoryRelease {
         }
     }
 
-    private static MemoryUsage heap() {
-        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
-    }
+    /** Whether it is time to shrink the heap: after a lull if it has grown, and at the first standstill behind a backlog. */
+boolean isDue(Heap heap) {
+boolean isLull = endsLull(heap.collections);
+boolean isStill = heap.collections == last.collections && heap.usedBytes - last.usedBytes < STILL_BYTES;
+last = heap;
+boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES;
+boolean mayHaveDrained = heap.bytes >= leastBytes + SWOLLEN_BYTES && most >= BURST_COLLECTIONS;
+return heap.usedBytes <= MAX_USED_BYTES && (isLull ? hasGrown || mayHaveDrained : isStill && mayHaveDrained);
+}
 
-    private static long countCollections() {
-        return ManagementFactory.getGarbageCollectorMXBeans().stream()
-                .mapToLong(GarbageCollectorMXBean::getCollectionCount)
-                .sum();
-    }
+private boolean endsLull(long collections) {
+long recent = collections - periodBegan;
+most = Math.max(most, recent);
+if (++looks < LOOKS_PER_PERIOD) {
+return false;
+}
+looks = 0;
+periodBegan = collections;
+return recent <= Math.max(1, most / LULL);
+}
 
-    /**
-     * Whether it is time to shrink the heap.
-     *
-     * @param total how many collections there have been since the start
-     * @param heapBytes what the heap takes now
-     */
-    boolean isDue(long total, long heapBytes) {
-        long recent = total - collections;
-        collections = total;
-        most = Math.max(most, recent);
-        return heapBytes >= settledBytes + GROWN_BYTES && recent <= Math.max(1, most / LULL);
-    }
-
-    /** The heap takes so much now that it has shrunk. */
-    void settled(long heapBytes) {
-        settledBytes = heapBytes;
-        most = 0;
-    }
+/** The heap has shrunk. */
+void settled(Heap heap) {
+settledBytes = heap.bytes;
+leastBytes = Math.min(leastBytes, heap.bytes);
+periodBegan = heap.collections;
+looks = 0;
+most = 0;
+}
 }

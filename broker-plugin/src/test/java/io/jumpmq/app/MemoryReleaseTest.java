@@ -1,5 +1,8 @@
 package io.jumpmq.app;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import io.jumpmq.app.MemoryRelease.Heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.ArrayList;
@@ -11,23 +14,51 @@ class MemoryReleaseTest {
     private static final long SMALL = 30 * MIB;
     private static final long GROWN = 100 * MIB;
 
-    /** After which of these numbers of collections, one a look, a heap of this size is shrunk to a small one. */
+    /** After which of these numbers of collections, one a period, a heap of this size is shrunk to a small one. */
     private static List<Integer> releases(long heapBytes, int... recent) {
-        MemoryRelease release = new MemoryRelease();
-        release.settled(SMALL);
-        List<Integer> over = new ArrayList<>();
+        MemoryRelease release = settledAt(SMALL);
+List<Integer> over = new ArrayList<>();
         long total = 0;
         long heap = heapBytes;
         for (int i = 0; i < recent.length; i++) {
             total += recent[i];
-            if (release.isDue(total, heap)) {
-                release.settled(SMALL);
-                heap = SMALL;
-                over.add(i);
-            }
+for (int look = 0; look < MemoryRelease.LOOKS_PER_PERIOD; look++) {
+if (release.isDue(new Heap(total, ((long) i * MemoryRelease.LOOKS_PER_PERIOD + look) * MIB, heap))) {
+heap = SMALL;
+release.settled(new Heap(total, 0, heap));
+over.add(i);
+}
+}
         }
         return over;
-    }
+}
+
+private static MemoryRelease settledAt(long heapBytes) {
+MemoryRelease release = new MemoryRelease(new Heap(0, 0, SMALL));
+release.settled(new Heap(0, 0, heapBytes));
+return release;
+}
+
+/** The heap was last shrunk while the backlog was there, and has not grown since. */
+@Test
+void whatABacklogTookGoesBackAtTheFirstStandstillAndOnce() {
+MemoryRelease release = settledAt(GROWN);
+Heap drained = new Heap(100, SMALL, GROWN);
+assertFalse(release.isDue(drained));
+assertTrue(release.isDue(drained));
+release.settled(drained);
+for (int look = 0; look < 3 * MemoryRelease.LOOKS_PER_PERIOD; look++) {
+assertFalse(release.isDue(drained));
+}
+}
+
+@Test
+void aGapBetweenBurstsThatLeftLittleIsNoReason() {
+MemoryRelease release = settledAt(SMALL);
+Heap grown = new Heap(100, SMALL, 2 * SMALL);
+assertFalse(release.isDue(grown));
+assertFalse(release.isDue(grown));
+}
 
     @Test
     void theHeapShrinksOnceWhenABurstIsOver() {
