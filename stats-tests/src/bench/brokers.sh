@@ -1,4 +1,4 @@
-# For the scripts beside it: three nodes of JumpMQ, or with BROKER=rabbitmq three of RabbitMQ as Debian installs it, on the same ports.
+# For the scripts beside it: nodes of JumpMQ, or with BROKER=rabbitmq of RabbitMQ as Debian installs it, on the same ports.
 BASE=${BASE:-27200}
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 JUMPMQ=${JUMPMQ:-$root/jumpmq}
@@ -37,19 +37,26 @@ begin_alone() {
     await_clients $alone
 }
 
-three_of_rabbitmq() {
+# begin_rabbitmq NUMBER
+begin_rabbitmq() {
     export ERL_EPMD_PORT="$base" ERL_EPMD_ADDRESS=127.0.0.1
-    epmd &
-    echo $! >"$folder/ports.pid"
+    if [ ! -f "$folder/ports.pid" ]; then
+        epmd &
+        echo $! >"$folder/ports.pid"
+    fi
     echo '[rabbitmq_consistent_hash_exchange].' >"$folder/plugins"
-    echo 'cluster_formation.classic_config.nodes.1 = n1@localhost' >"$folder/rabbitmq.conf"
-    for number in 1 2 3; do
-        HOME=$folder RABBITMQ_CONF_ENV_FILE=$folder/none RABBITMQ_CONFIG_FILE=$folder/rabbitmq.conf RABBITMQ_NODENAME=n$number@localhost \
-            RABBITMQ_NODE_IP_ADDRESS=127.0.0.1 RABBITMQ_NODE_PORT=$((base + 10 * number)) RABBITMQ_DIST_PORT=$((base + 10 * number + 3)) \
-            RABBITMQ_MNESIA_BASE=$folder RABBITMQ_LOG_BASE=$folder RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins \
-            RABBITMQ_PID_FILE=$folder/n$number.pid /usr/lib/rabbitmq/bin/rabbitmq-server >"$folder/n$number.log" 2>&1 </dev/null &
-        await_clients "$number"
-    done
+    HOME=$folder RABBITMQ_CONF_ENV_FILE=$folder/none RABBITMQ_CONFIG_FILE=$folder/rabbitmq.conf RABBITMQ_NODENAME=n$1@localhost \
+        RABBITMQ_NODE_IP_ADDRESS=127.0.0.1 RABBITMQ_NODE_PORT=$((base + 10 * $1)) RABBITMQ_DIST_PORT=$((base + 10 * $1 + 3)) \
+        RABBITMQ_MNESIA_BASE=$folder/n$1 RABBITMQ_LOG_BASE=$folder RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins \
+        RABBITMQ_PID_FILE=$folder/n$1.pid /usr/lib/rabbitmq/bin/rabbitmq-server >"$folder/n$1.log" 2>&1 </dev/null &
+    await_clients "$1"
 }
 
-if is_jumpmq; then three; else three_of_rabbitmq; fi
+begin_three() {
+    if is_jumpmq; then
+        three
+    else
+        echo 'cluster_formation.classic_config.nodes.1 = n1@localhost' >"$folder/rabbitmq.conf"
+        for number in 1 2 3; do begin_rabbitmq "$number"; done
+    fi
+}

@@ -4,6 +4,7 @@
 #   [BROKER=rabbitmq] catalog.sh [ROUNDS]
 rounds=${1:-3}
 . "$(dirname "$0")/brokers.sh"
+begin_three
 
 at_rest() {
     sleep 120 # Until then Java compiles what a node does now and then.

@@ -6,6 +6,7 @@
 # 48 queues of one ring are at home on the first node. Publishers want confirms, or RabbitMQ may drop what they sent last. The first rounds warm up.
 rounds=${1:-7}
 . "$(dirname "$0")/brokers.sh"
+begin_three
 transient=${TRANSIENT:-600000}
 persistent=${PERSISTENT:-150000}
 

@@ -6,6 +6,7 @@
 # Both are loaded at the same time: a machine's speed changes by more from one second to the next than they differ. The first rounds warm up.
 rounds=${1:-20}
 . "$(dirname "$0")/brokers.sh"
+begin_three
 messages=400000
 
 # work NODE…: what they have taken without their compilers, in ms.

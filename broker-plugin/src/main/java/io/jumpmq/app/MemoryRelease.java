@@ -1,11 +1,10 @@
 package io.jumpmq.app;
 
-import java.util.List;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
-import java.util.concurrent.TimeUnit;
+import java.util.List;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import org.slf4j.Logger;
@@ -19,64 +18,68 @@ import org.slf4j.LoggerFactory;
 final class MemoryRelease {
     private static final long LOOK_MILLIS = 500;
 
-/** A lull is told over so many looks. */
-static final int LOOKS_PER_PERIOD = 20;
+    /** A lull is told over so many looks. */
+    static final int LOOKS_PER_PERIOD = 20;
 
     /** Little happens when there were so many times fewer collections in a period than at most, or hardly any. */
     private static final long LULL = 8;
+
+    /** For so many periods of a lull a standstill is hoped for, in which nobody would have to wait. */
+    private static final int LONG_LULL = 4;
 
     /** By how much the heap has to have grown to be worth it. */
     private static final long GROWN_BYTES = 16 << 20;
 
     /** A heap that is so much larger than it has been holds a backlog, or has held one. */
-private static final long SWOLLEN_BYTES = 48 << 20;
+    private static final long SWOLLEN_BYTES = 48 << 20;
 
-/** After so many collections in a period that backlog may be gone. */
-private static final long BURST_COLLECTIONS = 32;
+    /** After so many collections in a period that backlog may be gone. */
+    private static final long BURST_COLLECTIONS = 32;
 
-/** With less allocated between two looks, hardly any client is at work. */
-private static final long STILL_BYTES = 512 << 10;
+    /** With less allocated between two looks, hardly any client is at work. */
+    private static final long STILL_BYTES = 512 << 10;
 
-/** It takes about a millisecond for each MiB in use. */
+    /** It takes about a millisecond for each MiB in use. */
     private static final long MAX_USED_BYTES = 256L << 20;
 
     private static final List<GarbageCollectorMXBean> COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans();
-private static final String MIN_FREE = "MinHeapFreeRatio";
+    private static final String MIN_FREE = "MinHeapFreeRatio";
     private static final String MAX_FREE = "MaxHeapFreeRatio";
     private static final String FREE_PERCENT_AT_REST = "20";
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
     private Heap last;
-private long settledBytes;
-private long leastBytes;
-private int looks;
-private long periodBegan;
-private long most;
+    private long settledBytes;
+    private long leastBytes;
+    private int looks;
+    private int lulls;
+    private long periodBegan;
+    private long most;
 
-/**
+    /**
      * The heap at one look.
      *
      * @param collections since the start
      * @param bytes what it takes of the machine's memory
      */
-record Heap(long collections, long usedBytes, long bytes) {
-static Heap now() {
-MemoryUsage usage = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
-long collections = 0;
-for (GarbageCollectorMXBean collector : COLLECTORS) {
-collections += collector.getCollectionCount();
-}
-return new Heap(collections, usage.getUsed(), usage.getCommitted());
-}
-}
+    record Heap(long collections, long usedBytes, long bytes) {
+        static Heap now() {
+            MemoryUsage usage = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
+            long collections = 0;
+            for (GarbageCollectorMXBean collector : COLLECTORS) {
+                collections += collector.getCollectionCount();
+            }
+            return new Heap(collections, usage.getUsed(), usage.getCommitted());
+        }
+    }
 
     MemoryRelease(Heap first) {
-last = first;
-leastBytes = first.bytes;
-}
+        last = first;
+        leastBytes = first.bytes;
+    }
 
-/** Looks now and then, as long as the process lives. */
+    /** Looks now and then, as long as the process lives. */
     static void start() {
         Thread thread = new Thread(new MemoryRelease(Heap.now())::run, "jumpmq-memory");
         thread.setDaemon(true);
@@ -87,7 +90,7 @@ leastBytes = first.bytes;
         try {
             while (true) {
                 Thread.sleep(LOOK_MILLIS);
-if (isDue(Heap.now())) {
+                if (isDue(Heap.now())) {
                     shrinkHeap();
                     trimNativeHeap();
                     settled(Heap.now());
@@ -123,33 +126,36 @@ if (isDue(Heap.now())) {
         }
     }
 
-    /** Whether it is time to shrink the heap: after a lull if it has grown, and at the first standstill behind a backlog. */
-boolean isDue(Heap heap) {
-boolean isLull = endsLull(heap.collections);
-boolean isStill = heap.collections == last.collections && heap.usedBytes - last.usedBytes < STILL_BYTES;
-last = heap;
-boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES;
-boolean mayHaveDrained = heap.bytes >= leastBytes + SWOLLEN_BYTES && most >= BURST_COLLECTIONS;
-return heap.usedBytes <= MAX_USED_BYTES && (isLull ? hasGrown || mayHaveDrained : isStill && mayHaveDrained);
-}
+    /** Whether it is time to shrink the heap: in a lull if it has grown, and at the first standstill behind a backlog. */
+    boolean isDue(Heap heap) {
+        countLulls(heap.collections);
+        boolean isStill = heap.collections == last.collections && heap.usedBytes - last.usedBytes < STILL_BYTES;
+        last = heap;
+        boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES && lulls > 0;
+        boolean mayHaveDrained = heap.bytes >= leastBytes + SWOLLEN_BYTES && most >= BURST_COLLECTIONS;
+        return (hasGrown || mayHaveDrained) && (isStill || lulls >= LONG_LULL) && heap.usedBytes <= MAX_USED_BYTES;
+    }
 
-private boolean endsLull(long collections) {
-long recent = collections - periodBegan;
-most = Math.max(most, recent);
-if (++looks < LOOKS_PER_PERIOD) {
-return false;
-}
-looks = 0;
-periodBegan = collections;
-return recent <= Math.max(1, most / LULL);
-}
+    private void countLulls(long collections) {
+        long recent = collections - periodBegan;
+        most = Math.max(most, recent);
+        if (recent > Math.max(1, most / LULL)) {
+            lulls = -1; // This period is none.
+        }
+        if (++looks == LOOKS_PER_PERIOD) {
+            looks = 0;
+            periodBegan = collections;
+            lulls++;
+        }
+    }
 
-/** The heap has shrunk. */
-void settled(Heap heap) {
-settledBytes = heap.bytes;
-leastBytes = Math.min(leastBytes, heap.bytes);
-periodBegan = heap.collections;
-looks = 0;
-most = 0;
-}
+    /** The heap has shrunk. */
+    void settled(Heap heap) {
+        settledBytes = heap.bytes;
+        leastBytes = Math.min(leastBytes, heap.bytes);
+        periodBegan = heap.collections;
+        looks = 0;
+        lulls = 0;
+        most = 0;
+    }
 }

@@ -1,6 +1,5 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.queue.WriteBehind;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogObserver;
@@ -22,6 +21,7 @@ import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.WriteBehind;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.metrics.SocketCounters;
@@ -78,7 +78,7 @@ public final class Broker implements CatalogObserver {
     private final List<SocketCounters> sockets;
     private final List<DeathCounters> deaths;
     private final List<Throttle> throttles;
-private final List<WriteBehind> writeBehinds;
+    private final List<WriteBehind> writeBehinds;
     private volatile @Nullable MessageFormat traceFormat;
 
     /** A broker without virtual hosts and users, all of whose queues run here. */
@@ -117,7 +117,7 @@ private final List<WriteBehind> writeBehinds;
         this.sockets = this.loops.stream().map(loop -> SocketCounters.ofLoop()).toList();
         this.deaths = this.loops.stream().map(loop -> new DeathCounters()).toList();
         this.throttles = this.loops.stream().map(loop -> new Throttle()).toList();
-this.writeBehinds = this.loops.stream().map(WriteBehind::new).toList();
+        this.writeBehinds = this.loops.stream().map(WriteBehind::new).toList();
     }
 
     /** One that does nothing, and knows the users of this one: they may log in while it is stopped. Any thread. */
@@ -240,10 +240,10 @@ this.writeBehinds = this.loops.stream().map(WriteBehind::new).toList();
     }
 
     WriteBehind writeBehind(Loop loop) {
-return writeBehinds.get(loop.index());
-}
+        return writeBehinds.get(loop.index());
+    }
 
-/** What comes and goes. */
+    /** What comes and goes. */
     public NodeCounters events() {
         return events;
     }

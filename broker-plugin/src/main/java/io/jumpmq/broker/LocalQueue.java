@@ -1,6 +1,5 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.queue.WriteBehindLog;
 import io.jumpmq.broker.DeathCounters.Strategy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
@@ -29,6 +28,7 @@ import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.broker.queue.UnusedReason;
+import io.jumpmq.broker.queue.WriteBehindLog;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -66,7 +66,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     private final long id;
     private final Loop home;
     private final WriteBehindLog log;
-private final MessageQueue core;
+    private final MessageQueue core;
 
     /** When the earliest of the alarms that are set goes off. */
     private long alarmMillis = NEVER;
@@ -114,12 +114,8 @@ private final MessageQueue core;
         this.id = id;
         this.home = home;
         this.log = new WriteBehindLog(broker.store().open(id, home, this), broker.writeBehind(home));
-this.core = new MessageQueue(
-                queue.name(),
-                queue.settings(),
-                this,
-                log,
-                broker.catalogLoop().nowMillis()); // Whose turn it is.
+        this.core = new MessageQueue(
+                queue.name(), queue.settings(), this, log, broker.catalogLoop().nowMillis()); // Whose turn it is.
         this.deliveries =
                 new DeadLetterDeliveries(broker.catalog(), broker.memory(), queue, home, this::onDeadLetterAnswered);
         Recovered recovered = broker.store().recovered(id);
@@ -396,7 +392,7 @@ this.core = new MessageQueue(
     @Override
     public void durable(long position) {
         log.durable(position);
-core.durable(position);
+        core.durable(position);
     }
 
     @Override
@@ -437,9 +433,9 @@ core.durable(position);
     CompletableFuture<Long> noteSeen() {
         CompletableFuture<Long> seen = new CompletableFuture<>();
         home.submit(run, () -> {
-log.stop();
-seen.complete(core.noteSeen());
-});
+            log.stop();
+            seen.complete(core.noteSeen());
+        });
         return seen;
     }
 
@@ -467,11 +463,11 @@ seen.complete(core.noteSeen());
 
         @Override
         public int unconfirmed() {
-return publication.unconfirmed();
-}
+            return publication.unconfirmed();
+        }
 
-@Override
-public void refused() {
+        @Override
+        public void refused() {
             publication.answer(home, PublishOutcome.REFUSED);
         }
     }

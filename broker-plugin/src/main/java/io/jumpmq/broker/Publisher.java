@@ -102,8 +102,14 @@ public final class Publisher {
      * @param unconfirmed see {@link Publication#unconfirmed}
      * @param settlement told when all have answered
      */
-    public void send(Message message, QueuePort[] queues, long sequenceNumber, int unconfirmed, Publication.Settlement settlement) {
-        Publication publication = new Publication(message, sequenceNumber, unconfirmed, queues.length, loop, settlement);
+    public void send(
+            Message message,
+            QueuePort[] queues,
+            long sequenceNumber,
+            int unconfirmed,
+            Publication.Settlement settlement) {
+        Publication publication =
+                new Publication(message, sequenceNumber, unconfirmed, queues.length, loop, settlement);
         for (QueuePort queue : queues) {
             queue.publish(loop, publication);
         }

@@ -130,7 +130,10 @@ final class NodeMetrics {
             long busyNanos = loop.busyNanos();
             if (busyNanos >= 0) {
                 families.counter(
-                        "loop_busy_seconds", "Time of a processor that the loop's thread has taken; the first runs all loops while there is little to do", busyNanos / NANOS, labels);
+                        "loop_busy_seconds",
+                        "Time of a processor that the loop's thread has taken; the first runs all loops while there is little to do",
+                        busyNanos / NANOS,
+                        labels);
             }
         }
         families.gauge(

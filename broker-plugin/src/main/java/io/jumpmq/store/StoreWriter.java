@@ -53,6 +53,7 @@ final class StoreWriter {
     private final MpscUnboundedAtomicArrayQueue<Object> mailbox = new MpscUnboundedAtomicArrayQueue<>(MAILBOX_CHUNK);
     private final Thread thread = StoreThread.of(this::run, "write");
     private final Coalescing coalescing = new Coalescing(COALESCING_NANOS, FULL_BATCH);
+    private final Coalescing.Source loops = new Coalescing.Source();
     private volatile Rest rest = Rest.NONE;
     private int lazyRounds;
     private long lazySince;
@@ -210,7 +211,7 @@ final class StoreWriter {
         }
         Stop stop = takeAll(round, next);
         if (round.awaited() > 0) {
-            coalescing.found(round.awaited());
+            coalescing.found(loops, round.awaited());
         } else if (stop == null && round.bytes() == 0 && lazyRounds < MAX_LAZY_ROUNDS) {
             lazyRounds++;
             if (isAllWritten) {

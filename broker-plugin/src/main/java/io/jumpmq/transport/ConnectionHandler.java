@@ -55,6 +55,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private final List<Protocol> protocols;
     private final Loop loop;
     private final LoopSockets sockets;
+    private final Coalescing.Source reads = new Coalescing.Source();
     private final Broker broker;
     private final Authenticator authenticator;
     private final ConnectionSettings settings;
@@ -171,7 +172,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf read = (ByteBuf) message;
         counters.received(read.readableBytes());
-        sockets.coalescing().found(read.readableBytes());
+        sockets.coalescing().found(reads, read.readableBytes());
         if (lingering != null) {
             lingering.drop(read);
             return;

@@ -1,16 +1,12 @@
 package io.jumpmq.transport;
 
-import io.netty.channel.IoEventLoop;
-import java.util.concurrent.Executor;
-import java.util.function.LongPredicate;
-import java.util.function.LongSupplier;
-import java.util.function.Function;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -27,15 +23,17 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The broker's loops, one a core: epoll on Linux, the JDK's selectors elsewhere. */
 public final class EventLoops implements AutoCloseable {
     private static final long STOP_SECONDS = 5;
-
-    
 
     private final EventLoopGroup group;
     private final EventLoopGroup catalogGroup;
@@ -51,21 +49,22 @@ public final class EventLoops implements AutoCloseable {
      * @param onDefect told, by the loop, of what nobody expected and nobody answered for: the broker has to end
      */
     public EventLoops(int count, SteadyClock clock, Consumer<Throwable> onDefect) {
- this(count, clock, onDefect, busyNanos -> new ThreadSharing(busyNanos, System.nanoTime())::isShared);
- }
+        this(count, clock, onDefect, busyNanos -> new ThreadSharing(busyNanos, System.nanoTime())::isShared);
+    }
 
- /** @param sharing makes the rule for {@link HostLoop} of how long all threads have worked */
- EventLoops(int count, SteadyClock clock, Consumer<Throwable> onDefect, Function<LongSupplier, LongPredicate> sharing) {
- IoHandlerFactory sockets = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+    /** @param sharing makes the rule for {@link HostLoop} of how long all threads have worked */
+    EventLoops(
+            int count, SteadyClock clock, Consumer<Throwable> onDefect, Function<LongSupplier, LongPredicate> sharing) {
+        IoHandlerFactory sockets = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         // The JDK's selectors let go of a socket only when they are next asked, which one that sleeps is not.
- boolean mayShare = count > 1 && Epoll.isAvailable() && SocketLoop.isTimed();
- LongPredicate isShared = mayShare ? sharing.apply(this::busyNanos) : now -> false;
- group = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("jumpmq-loop"), sockets) {
- @Override
- protected IoEventLoop newChild(Executor executor, IoHandlerFactory selectors, Object... unused) {
- return addLoop(new SocketLoop.Parts(this, executor, selectors, onDefect), isShared);
- }
- };
+        boolean mayShare = count > 1 && Epoll.isAvailable() && SocketLoop.isTimed();
+        LongPredicate isShared = mayShare ? sharing.apply(this::busyNanos) : now -> false;
+        group = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("jumpmq-loop"), sockets) {
+            @Override
+            protected IoEventLoop newChild(Executor executor, IoHandlerFactory selectors, Object... unused) {
+                return addLoop(new SocketLoop.Parts(this, executor, selectors, onDefect), isShared);
+            }
+        };
         for (EventExecutor executor : group) {
             Loop loop = new Loop(loops.size(), new NettyLoopThread((EventLoop) executor, clock, onDefect));
             loops.add(loop);
@@ -80,20 +79,21 @@ public final class EventLoops implements AutoCloseable {
     }
 
     private SocketLoop addLoop(SocketLoop.Parts parts, LongPredicate isShared) {
- SocketLoop loop = socketLoops.isEmpty() ? new HostLoop(parts, isShared) : ((HostLoop) socketLoops.get(0)).newGuest(parts);
- socketLoops.add(loop);
- return loop;
- }
+        SocketLoop loop =
+                socketLoops.isEmpty() ? new HostLoop(parts, isShared) : ((HostLoop) socketLoops.get(0)).newGuest(parts);
+        socketLoops.add(loop);
+        return loop;
+    }
 
- private long busyNanos() {
- long sum = 0;
- for (SocketLoop loop : socketLoops) {
- sum += loop.busyNanos();
- }
- return sum;
- }
+    private long busyNanos() {
+        long sum = 0;
+        for (SocketLoop loop : socketLoops) {
+            sum += loop.busyNanos();
+        }
+        return sum;
+    }
 
- /** The loops in their order. */
+    /** The loops in their order. */
     public List<Loop> loops() {
         return List.copyOf(loops);
     }
@@ -108,8 +108,8 @@ public final class EventLoops implements AutoCloseable {
     }
 
     LoopSockets sockets(EventLoop eventLoop) {
-return socketLoops.get(of(eventLoop).index()).sockets();
-}
+        return socketLoops.get(of(eventLoop).index()).sockets();
+    }
 
     private static <K, T> T known(IdentityHashMap<K, T> all, K loop) {
         T its = all.get(loop);

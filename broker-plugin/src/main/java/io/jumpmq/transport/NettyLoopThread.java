@@ -57,11 +57,11 @@ final class NettyLoopThread implements LoopThread {
 
     @Override
     public long nanoTime() {
-return System.nanoTime();
-}
+        return System.nanoTime();
+    }
 
-@Override
-public long wallMillis() {
+    @Override
+    public long wallMillis() {
         return clock.wallMillis();
     }
 

@@ -12,8 +12,8 @@ final class ThreadSharing {
     private static final long SHARE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     // Parts of one processor.
-    private static final double BUSY = 0.8;
-    private static final double CALM = 0.6;
+    private static final double BUSY = 0.7;
+    private static final double CALM = 0.5;
 
     private final LongSupplier busyNanos;
     private boolean isShared = true;
@@ -30,7 +30,7 @@ final class ThreadSharing {
         this.since = nowNanos;
     }
 
-    /** To be asked in each round, and at least once a second. */
+    /** To be asked in each round. */
     boolean isShared(long nowNanos) {
         long passed = nowNanos - since;
         if (passed >= (isShared ? SPREAD_AFTER_NANOS : SHARE_AFTER_NANOS)) {

@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,6 +18,7 @@ import com.rabbitmq.qpid.protonj2.client.exceptions.ClientException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -57,6 +59,8 @@ class CrashIT {
     private static final boolean STOPS_ONLY = Boolean.getBoolean("crash.stops");
     private static final long PATIENCE_SECONDS = 60;
     private static final int PUBLISHERS = 2;
+    private static final int MANY_UNCONFIRMED = 200;
+    private static final int FEW_UNCONFIRMED = 4;
     private static final long PAUSE_NANOS = 50_000;
 
     /** For each publisher of each round, so that a name tells one message. */
@@ -141,6 +145,83 @@ class CrashIT {
                 ROUNDS, kills, ROUNDS - kills, confirmed, accepted.get(), again);
         assertThat(confirmed).as("messages that were confirmed at all").isGreaterThan(ROUNDS * 20);
         assertThat(accepted).as("those over AMQP 1.0").hasPositiveValue();
+    }
+
+    /** Consumers keep up for long enough that the disk is spared, and then leave some messages alone. */
+    @Test
+    void nothingConfirmedIsLostWhileMessagesAreHeldBackFromTheDisk() throws Exception {
+        int rounds = Math.max(1, ROUNDS / 12);
+        long confirmed = 0;
+        long unwritten = 0;
+        for (int round = 0; round <= rounds; round++) {
+            try (Broker broker = new Broker()) {
+                drain(broker, false, "seed " + SEED + ", after round " + round);
+                fetched = ledger;
+                ledger = new ConcurrentHashMap<>();
+                if (round < rounds) {
+                    killBehindPromptConsumers(broker);
+                    Set<String> written = writtenNames();
+                    List<String> names = ledger.entrySet().stream()
+                            .filter(one -> one.getValue().confirmed)
+                            .map(Map.Entry::getKey)
+                            .toList();
+                    confirmed += names.size();
+                    unwritten += names.stream()
+                            .filter(name -> !written.contains(name))
+                            .count();
+                }
+            }
+        }
+        System.out.printf(
+                "Crash rounds with prompt consumers: %d, %,d confirmed (%,d never written), none lost%n",
+                rounds, confirmed, unwritten);
+        assertThat(unwritten).as("messages that the disk was spared").isGreaterThan(confirmed / 10);
+    }
+
+    private void killBehindPromptConsumers(Broker broker) throws Exception {
+        Map<String, Known> mine = ledger;
+        int prompt = random.nextInt(1_000, 2_000);
+        CountDownLatch deliveries = new CountDownLatch(prompt + random.nextInt(1, 100));
+        AtomicInteger count = new AtomicInteger();
+        Channel consuming = broker.connect().createChannel();
+        for (String queue : List.of("direct-0", "direct-1")) {
+            consuming.basicConsume(
+                    queue,
+                    false,
+                    (tag, delivery) -> {
+                        Known message = known(mine, name(delivery.getBody()));
+                        message.delivered = true;
+                        if (count.incrementAndGet() < prompt || count.get() % 5 > 0) {
+                            message.acknowledged = true;
+                            consuming.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+                        }
+                        deliveries.countDown();
+                    },
+                    tag -> {});
+        }
+        Channel publishing = broker.connect().createChannel();
+        int first = nextNumber;
+        nextNumber += NUMBERS;
+        Thread publisher =
+                new Thread(() -> publish(publishing, "direct", first, Long.MAX_VALUE, FEW_UNCONFIRMED), "publisher");
+        publisher.start();
+        assertThat(deliveries.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+        broker.kill();
+        publisher.join();
+    }
+
+    /** Of the messages in all segments; one round does not fill one, so none of its own is gone. */
+    private Set<String> writtenNames() throws IOException {
+        Set<String> names = new LinkedHashSet<>();
+        try (DirectoryStream<Path> segments = Files.newDirectoryStream(folder.resolve("data/messages"), "*.log")) {
+            for (Path segment : segments) {
+                Pattern.compile("direct:\\d+")
+                        .matcher(Files.readString(segment, ISO_8859_1))
+                        .results()
+                        .forEach(found -> names.add(found.group()));
+            }
+        }
+        return names;
     }
 
     private static End end(int round) {
@@ -264,7 +345,8 @@ class CrashIT {
             int first = nextNumber;
             nextNumber += NUMBERS;
             String exchange = EXCHANGES.get(publisher % EXCHANGES.size());
-            Thread thread = new Thread(() -> publish(channel, exchange, first, until), "publisher-" + publisher);
+            Thread thread = new Thread(
+                    () -> publish(channel, exchange, first, until, MANY_UNCONFIRMED), "publisher-" + publisher);
             thread.start();
             publishers.add(thread);
         }
@@ -329,7 +411,7 @@ class CrashIT {
         }
     }
 
-    private void publish(Channel channel, String exchange, int first, long until) {
+    private void publish(Channel channel, String exchange, int first, long until, int unconfirmed) {
         Map<String, Known> mine = ledger;
         ConcurrentSkipListMap<Long, String> open = new ConcurrentSkipListMap<>();
         try {
@@ -344,7 +426,7 @@ class CrashIT {
             SplittableRandom sizes = new SplittableRandom(first);
             int i = 0;
             while (i < NUMBERS && System.nanoTime() < until && channel.isOpen()) {
-                if (open.size() > 200) {
+                if (open.size() > unconfirmed) {
                     LockSupport.parkNanos(PAUSE_NANOS); // The broker needs the core more.
                     continue;
                 }

@@ -1,10 +1,10 @@
 package io.jumpmq.app;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import io.jumpmq.app.MemoryRelease.Heap;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.jumpmq.app.MemoryRelease.Heap;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,58 +17,60 @@ class MemoryReleaseTest {
     /** After which of these numbers of collections, one a period, a heap of this size is shrunk to a small one. */
     private static List<Integer> releases(long heapBytes, int... recent) {
         MemoryRelease release = settledAt(SMALL);
-List<Integer> over = new ArrayList<>();
+        List<Integer> over = new ArrayList<>();
         long total = 0;
         long heap = heapBytes;
         for (int i = 0; i < recent.length; i++) {
             total += recent[i];
-for (int look = 0; look < MemoryRelease.LOOKS_PER_PERIOD; look++) {
-if (release.isDue(new Heap(total, ((long) i * MemoryRelease.LOOKS_PER_PERIOD + look) * MIB, heap))) {
-heap = SMALL;
-release.settled(new Heap(total, 0, heap));
-over.add(i);
-}
-}
+            for (int look = 0; look < MemoryRelease.LOOKS_PER_PERIOD; look++) {
+                if (release.isDue(new Heap(total, ((long) i * MemoryRelease.LOOKS_PER_PERIOD + look) * MIB, heap))) {
+                    heap = SMALL;
+                    release.settled(new Heap(total, 0, heap));
+                    over.add(i);
+                }
+            }
         }
         return over;
-}
+    }
 
-private static MemoryRelease settledAt(long heapBytes) {
-MemoryRelease release = new MemoryRelease(new Heap(0, 0, SMALL));
-release.settled(new Heap(0, 0, heapBytes));
-return release;
-}
+    private static MemoryRelease settledAt(long heapBytes) {
+        MemoryRelease release = new MemoryRelease(new Heap(0, 0, SMALL));
+        release.settled(new Heap(0, 0, heapBytes));
+        return release;
+    }
 
-/** The heap was last shrunk while the backlog was there, and has not grown since. */
-@Test
-void whatABacklogTookGoesBackAtTheFirstStandstillAndOnce() {
-MemoryRelease release = settledAt(GROWN);
-Heap drained = new Heap(100, SMALL, GROWN);
-assertFalse(release.isDue(drained));
-assertTrue(release.isDue(drained));
-release.settled(drained);
-for (int look = 0; look < 3 * MemoryRelease.LOOKS_PER_PERIOD; look++) {
-assertFalse(release.isDue(drained));
-}
-}
+    /** The heap was last shrunk while the backlog was there, and has not grown since. */
+    @Test
+    void whatABacklogTookGoesBackAtTheFirstStandstillAndOnce() {
+        MemoryRelease release = settledAt(GROWN);
+        Heap drained = new Heap(100, SMALL, GROWN);
+        assertFalse(release.isDue(drained));
+        assertTrue(release.isDue(drained));
+        release.settled(drained);
+        for (int look = 0; look < 3 * MemoryRelease.LOOKS_PER_PERIOD; look++) {
+            assertFalse(release.isDue(drained));
+        }
+    }
 
-@Test
-void aGapBetweenBurstsThatLeftLittleIsNoReason() {
-MemoryRelease release = settledAt(SMALL);
-Heap grown = new Heap(100, SMALL, 2 * SMALL);
-assertFalse(release.isDue(grown));
-assertFalse(release.isDue(grown));
-}
+    @Test
+    void aBurstThatLeftLittleTakesAWholePeriodOfStandstill() {
+        MemoryRelease release = settledAt(SMALL);
+        Heap grown = new Heap(100, SMALL, 2 * SMALL);
+        for (int look = 1; look < 2 * MemoryRelease.LOOKS_PER_PERIOD; look++) {
+            assertFalse(release.isDue(grown));
+        }
+        assertTrue(release.isDue(grown));
+    }
 
     @Test
     void theHeapShrinksOnceWhenABurstIsOver() {
-        assertEquals(List.of(2), releases(GROWN, 100, 90, 2, 0, 0, 1));
+        assertEquals(List.of(5), releases(GROWN, 100, 90, 2, 0, 0, 1, 0, 0, 0, 0, 0));
     }
 
     @Test
     void whatGoesOnAtALowRateIsALull() {
-        assertEquals(List.of(2), releases(GROWN, 100, 100, 10, 10, 10));
-        assertEquals(List.of(1), releases(GROWN, 3, 1, 1));
+        assertEquals(List.of(5), releases(GROWN, 100, 100, 10, 10, 10, 10));
+        assertEquals(List.of(4), releases(GROWN, 3, 1, 1, 1, 1));
     }
 
     @Test
@@ -78,6 +80,6 @@ assertFalse(release.isDue(grown));
 
     @Test
     void aHeapThatHasNotGrownStays() {
-        assertEquals(List.of(), releases(SMALL + 15 * MIB, 100, 0, 0, 0));
+        assertEquals(List.of(), releases(SMALL + 15 * MIB, 100, 0, 0, 0, 0, 0));
     }
 }

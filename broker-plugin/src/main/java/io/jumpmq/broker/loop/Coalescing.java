@@ -5,7 +5,8 @@ package io.jumpmq.broker.loop;
  * much as one that finds a full batch: a socket that brings one small message at a time, a flush of the disk for one confirm. Most of
  * that is saved when ten come in one batch. But whoever waits for an answer before he goes on gains nothing by it and would lose
  * time. So pausing is tried, measured, and kept only while it pays: rounds find at least {@value #GAIN} times as much, and no
- * less comes in per second.
+ * less comes in per second. Each {@link Source} is measured by what it brings without pauses, so that one's bulk does not hide that
+ * another is held up.
  *
  * <p>Not thread-safe; belongs to the thread. It has no clock of its own.
  */
@@ -34,11 +35,23 @@ public final class Coalescing {
     private long amount;
     private boolean foundThisRound;
 
-    private double plainPerFind;
+    /** How many finds it would have been without pauses. */
+    private double plainFinds;
+
+    /** The number of the last window without pauses. */
+    private int plainWindow;
+
     private double plainPerNano;
     private int pausedWindows;
     private int patience = 1;
     private int windowsUntilTrial = 1;
+
+    /** Where something is found, such as a socket; and what it has brought in a window without pauses. */
+    public static final class Source {
+        private int window = -1;
+        private int finds;
+        private long amount;
+    }
 
     /**
      * A thread that does not pause yet.
@@ -52,7 +65,16 @@ public final class Coalescing {
     }
 
     /** Something was there to be done: so many bytes, or messages, in one place. */
-    public void found(long howMuch) {
+    public void found(Source source, long howMuch) {
+        boolean isKnown = source.window == plainWindow;
+        if (pausing) {
+            plainFinds += isKnown ? (double) howMuch * source.finds / Math.max(1, source.amount) : 1;
+        } else {
+            source.finds = isKnown ? source.finds + 1 : 1;
+            source.amount = isKnown ? source.amount + howMuch : howMuch;
+            source.window = plainWindow;
+            plainFinds++;
+        }
         finds++;
         amount += howMuch;
         foundThisRound = true;
@@ -82,14 +104,18 @@ public final class Coalescing {
         rounds = 0;
         finds = 0;
         amount = 0;
+        plainFinds = 0;
+        if (!pausing) {
+            plainWindow++;
+        }
     }
 
     private void judge(long nanos) {
         double perFind = (double) amount / finds;
-        double perNano = (double) amount / Math.max(1, nanos);
+        double perNano = plainFinds / Math.max(1, nanos);
         if (pausing) {
             pausedWindows++;
-            boolean pays = perFind >= GAIN * plainPerFind && perNano >= MIN_RATE * plainPerNano;
+            boolean pays = plainFinds >= GAIN * finds && perNano >= MIN_RATE * plainPerNano;
             patience = pays ? 1 : Math.min(2 * patience, MAX_WINDOWS_BETWEEN_TRIALS);
             if (!pays || pausedWindows == WINDOWS_UNTIL_DOUBTED) {
                 pausing = false;
@@ -99,7 +125,6 @@ public final class Coalescing {
             patience = 1;
             windowsUntilTrial = 1;
         } else if (--windowsUntilTrial <= 0) {
-            plainPerFind = perFind;
             plainPerNano = perNano;
             pausing = true;
             pausedWindows = 0;

@@ -71,11 +71,11 @@ public final class Loop {
     }
 
     /** Nanoseconds since any fixed moment, for how long something takes: read anew with each call. */
- public long nanoTime() {
- return thread.nanoTime();
- }
+    public long nanoTime() {
+        return thread.nanoTime();
+    }
 
- /** The time for people, in milliseconds since 1970; it follows the machine's clock. */
+    /** The time for people, in milliseconds since 1970; it follows the machine's clock. */
     public long wallMillis() {
         return thread.wallMillis();
     }

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.loop;
 
 import java.util.concurrent.TimeUnit;
+
 /** What a loop runs on: one thread, its clock and its timer. The rim provides it; tests step through a simulated one. */
 public interface LoopThread {
     /** Has the thread run {@code task} after what it was given before. Any thread may call this. */
@@ -18,11 +19,11 @@ public interface LoopThread {
     }
 
     /** Nanoseconds since any fixed moment, for how long something takes. */
- default long nanoTime() {
- return TimeUnit.MILLISECONDS.toNanos(nowMillis());
- }
+    default long nanoTime() {
+        return TimeUnit.MILLISECONDS.toNanos(nowMillis());
+    }
 
- /** How long it has worked, in nanoseconds of a processor; -1: it cannot tell. Any thread may call this. */
+    /** How long it has worked, in nanoseconds of a processor; -1: it cannot tell. Any thread may call this. */
     default long busyNanos() {
         return -1;
     }

@@ -25,7 +25,7 @@ public final class Publication implements Sized {
     private final Message message;
     private final long sequenceNumber;
     private final int unconfirmed;
-private final Loop publisherLoop;
+    private final Loop publisherLoop;
     private final Settlement settlement;
     private int open;
     private PublishOutcome worst = PublishOutcome.ACCEPTED;
@@ -36,13 +36,19 @@ private final Loop publisherLoop;
      * @param sequenceNumber the publisher's own mark; nothing here looks at it
      */
     public Publication(Message message, long sequenceNumber, int queues, Loop publisherLoop, Settlement settlement) {
- this(message, sequenceNumber, 0, queues, publisherLoop, settlement);
- }
+        this(message, sequenceNumber, 0, queues, publisherLoop, settlement);
+    }
 
- /** One whose publisher has so many {@linkplain #unconfirmed unconfirmed}. */
- public Publication(Message message, long sequenceNumber, int unconfirmed, int queues, Loop publisherLoop, Settlement settlement) {
- this.message = message;
- this.unconfirmed = unconfirmed;
+    /** One whose publisher has so many {@linkplain #unconfirmed unconfirmed}. */
+    public Publication(
+            Message message,
+            long sequenceNumber,
+            int unconfirmed,
+            int queues,
+            Loop publisherLoop,
+            Settlement settlement) {
+        this.message = message;
+        this.unconfirmed = unconfirmed;
         this.sequenceNumber = sequenceNumber;
         this.open = queues;
         this.publisherLoop = publisherLoop;
@@ -66,11 +72,11 @@ private final Loop publisherLoop;
      * For how many confirms a client waited when it published this, its own among them. 0 if it asked for none, or nobody knows: then the
      * message is {@linkplain WriteBehindLog written at once}.
      */
- public int unconfirmed() {
- return unconfirmed;
- }
+    public int unconfirmed() {
+        return unconfirmed;
+    }
 
- /** One queue answers, from this loop. Each does so once. */
+    /** One queue answers, from this loop. Each does so once. */
     public void answer(Loop from, PublishOutcome outcome) {
         Receiver<Publication> answer = switch (outcome) {
             case ACCEPTED -> ACCEPTED;

@@ -11,11 +11,11 @@ public interface PublishTicket {
     void refused();
 
     /** {@link Publication#unconfirmed}. */
- default int unconfirmed() {
- return 0;
- }
+    default int unconfirmed() {
+        return 0;
+    }
 
- /** Says that it is accepted, if somebody wants to know. */
+    /** Says that it is accepted, if somebody wants to know. */
     static void accept(@Nullable PublishTicket ticket) {
         if (ticket != null) {
             ticket.accepted();

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /** What a queue's messages take: which of them its log has, how many of all are persistent, and what headers take in memory. */
 final class QueueStorage {
     /** Before all positions. */
-private static final long NOTHING = -1;
+    private static final long NOTHING = -1;
 
-private final MessageLog log;
+    private final MessageLog log;
 
     private int persistent;
     private long persistentBytes;
@@ -44,9 +44,9 @@ private final MessageLog log;
         entry.logged = true;
         countPersistent(entry);
         entry.ticket = ticket;
-if (log.append(entry, true)) {
-accept(entry);
-} else if (ticket != null) {
+        if (log.append(entry, true)) {
+            accept(entry);
+        } else if (ticket != null) {
             becomingDurable.add(entry);
         }
     }
@@ -67,16 +67,16 @@ accept(entry);
     void durable(long position) {
         QueueEntry entry = becomingDurable.peek();
         while (entry != null && (entry.position() <= position || !entry.logged)) {
- accept(becomingDurable.remove());
- entry = becomingDurable.peek();
- }
- }
+            accept(becomingDurable.remove());
+            entry = becomingDurable.peek();
+        }
+    }
 
- private static void accept(QueueEntry entry) {
- PublishTicket ticket = entry.ticket;
- entry.ticket = null;
- PublishTicket.accept(ticket);
- }
+    private static void accept(QueueEntry entry) {
+        PublishTicket ticket = entry.ticket;
+        entry.ticket = null;
+        PublishTicket.accept(ticket);
+    }
 
     void countPersistent(QueueEntry entry) {
         entry.persistent = true;
@@ -139,8 +139,8 @@ accept(entry);
         if (entry.logged) {
             entry.logged = false;
             log.delete(entry.position());
-accept(entry);
-durable(NOTHING);
+            accept(entry);
+            durable(NOTHING);
         }
     }
 

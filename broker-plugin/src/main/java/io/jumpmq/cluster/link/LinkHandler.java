@@ -39,6 +39,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         LinkMachine begin(LinkOutput out, long nowMillis);
     }
 
+    private final Coalescing.Source reads = new Coalescing.Source();
     private final NettyLinks links;
     private final Beginning beginning;
 
@@ -107,7 +108,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         }
         Coalescing coalescing = links.sockets().coalescing(loop);
         if (coalescing != null) {
-            coalescing.found(read.readableBytes());
+            coalescing.found(reads, read.readableBytes());
         }
         tell(its -> take(its, read));
         read.release();

@@ -1,7 +1,6 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.queue.Publication;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The byte before a published message. 0: nobody wants an answer; else 1 and the number of bits of {@link Publication#unconfirmed}. For
@@ -12,8 +11,8 @@ final class Awaited {
 
     private Awaited() {}
 
-    static int of(@Nullable Publication publication) {
-        return publication == null ? NOT : 1 + Integer.SIZE - Integer.numberOfLeadingZeros(publication.unconfirmed());
+    static int of(int unconfirmed) {
+        return 1 + Integer.SIZE - Integer.numberOfLeadingZeros(unconfirmed);
     }
 
     /** Rounded down to a power of two. */

@@ -56,7 +56,7 @@ final class SentPublishes {
     /** @param publication null: its publisher wants no answer */
     void write(ByteBuf out, RemoteQueue queue, Message message, @Nullable Publication publication) {
         int start = out.writerIndex();
-        out.writeByte(Awaited.of(publication));
+        out.writeByte(publication == null ? Awaited.NOT : Awaited.of(publication.unconfirmed()));
         writer.write(out, message);
         count(out.writerIndex() - start);
         if (publication == null) {

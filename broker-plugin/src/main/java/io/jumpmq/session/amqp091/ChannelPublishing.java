@@ -140,7 +140,7 @@ final class ChannelPublishing {
             }
         } else if (mode instanceof ConfirmMode confirms) {
             long number = confirms.open();
-publisher.send(message, queues, number, confirms.unconfirmed(), mandatory ? mandatoryConfirmed : confirmed);
+            publisher.send(message, queues, number, confirms.unconfirmed(), mandatory ? mandatoryConfirmed : confirmed);
         } else if (mandatory) {
             publisher.send(message, queues, 0, 0, mandatorySettled);
         } else {

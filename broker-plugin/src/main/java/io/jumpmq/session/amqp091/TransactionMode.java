@@ -21,6 +21,9 @@ final class TransactionMode implements ChannelMode {
     private List<Settle> settlements = new ArrayList<>();
     private long uncommittedBytes;
 
+    /** Those of a commit that waits for its messages. */
+    private List<Settle> committed = List.of();
+
     /**
      * A message to be published.
      *
@@ -49,18 +52,28 @@ final class TransactionMode implements ChannelMode {
         settlements.add(new Settle(tag, unacked, how));
     }
 
-    /** All steps, then commit-ok when every queue has taken its messages; what one refuses does not undo the others. */
+    /**
+     * Publishes; when every queue has taken its messages, settles, and says commit-ok. So no crash takes both a message and what was made of
+     * it. What one queue refuses does not undo the rest.
+     */
     void commit() {
         List<Publish> published = publications;
-        List<Settle> settled = settlements;
+        committed = settlements;
         forgetPublications();
         settlements = new ArrayList<>();
         connection.suspend();
         Commit commit = new Commit();
         published.forEach(one -> publishing.commit(one.exchange, one.message, one.mandatory, one.queues, commit));
-        settled.forEach(one -> settling.settleNow(one.tag, one.unacked, one.how));
-        settling.settled();
         commit.answered();
+    }
+
+    private void settleCommitted() {
+        if (!committed.isEmpty()) {
+            List<Settle> settled = committed;
+            committed = List.of();
+            settled.forEach(one -> settling.settleNow(one.tag, one.unacked, one.how));
+            settling.settled();
+        }
     }
 
     /** Messages are forgotten; what was settled is held as before. */
@@ -78,6 +91,7 @@ final class TransactionMode implements ChannelMode {
 
     @Override
     public void close() {
+        settleCommitted();
         rollBack();
     }
 
@@ -111,6 +125,7 @@ final class TransactionMode implements ChannelMode {
 
         private void answered() {
             if (--open == 0) {
+                settleCommitted();
                 if (failed) {
                     channel.fail(
                             new AmqpException(ReplyCode.PRECONDITION_FAILED, "partial tx completion"),

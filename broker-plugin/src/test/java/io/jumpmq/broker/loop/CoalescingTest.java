@@ -15,6 +15,7 @@ class CoalescingTest {
     private static final long SLACK = 50 * MICRO;
 
     private final Coalescing coalescing = new Coalescing(PAUSE, 16_000);
+    private final Coalescing.Source socket = new Coalescing.Source();
     private long now = 1_000_000;
     private int windowsPaused;
     private int windowsPlain;
@@ -32,7 +33,7 @@ class CoalescingTest {
                 long pause = coalescing.nextPause(now) == 0 ? 0 : PAUSE + SLACK;
                 paused = pause > 0;
                 now += pause + workNanos;
-                coalescing.found((long) (MESSAGE_BYTES * messages.applyAsDouble((double) (pause + workNanos))));
+                coalescing.found(socket, (long) (MESSAGE_BYTES * messages.applyAsDouble((double) (pause + workNanos))));
             }
             if (paused) {
                 windowsPaused++;
@@ -53,6 +54,26 @@ class CoalescingTest {
     void whoeverWaitsForEachAnswerIsNotHeldUp() {
         play(100_000, nanos -> 1, 20 * MICRO);
         assertThat(windowsPaused).isBetween(1, 500);
+    }
+
+    /** A consumer with a prefetch of one answers in each round; a publisher sends a hundred times its bytes, at a pace of its own. */
+    @Test
+    void whoeverWaitsForEachAnswerIsNotHeldUpBesideAStream() {
+        Coalescing.Source publisher = new Coalescing.Source();
+        int rounds = 1_000_000;
+        int paused = 0;
+        long publishedAt = now;
+        for (int i = 0; i < rounds; i++) {
+            long pause = coalescing.nextPause(now);
+            paused += pause > 0 ? 1 : 0;
+            now += pause + 20 * MICRO;
+            coalescing.found(socket, 20);
+            if (now - publishedAt >= 40 * MICRO) {
+                coalescing.found(publisher, (now - publishedAt) / 10);
+                publishedAt = now;
+            }
+        }
+        assertThat(paused).isBetween(1, rounds / 100);
     }
 
     @Test

@@ -75,12 +75,12 @@ class ConfirmTest {
     }
 
     @Test
-    void acknowledgedMessageIsStillConfirmedByTheLog() {
+    void acknowledgedMessageIsConfirmedWithoutTheLogAndOnce() {
         test.consume("c1", 0);
         publish(Letter.of("a").persistent());
 
         test.acknowledge(test.channel.taken().get(0));
-        assertThat(answers).isEmpty();
+        assertThat(answers).containsExactly("a accepted");
         test.queue.durable(0);
 
         assertThat(answers).containsExactly("a accepted");

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A log in which nothing is durable before a test says so. */
-final class SlowLog implements MessageLog {
+class SlowLog implements MessageLog {
     /** {@code "+body"} and {@code "-body"}. */
     final List<String> records = new ArrayList<>();
 

@@ -1,0 +1,293 @@
+package io.jumpmq.broker.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.LoopThread;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A queue whose log holds messages back, with a clock that the test moves and a disk that flushes when it is told to. */
+class WriteBehindLogTest {
+    /** So many unconfirmed messages are worth the longest wait. */
+    private static final int MANY = 1_000;
+
+    private static final long LONGEST_MILLIS = 45;
+
+    private final TreeMap<Long, Runnable> timers = new TreeMap<>();
+    private final SlowLog disk = new SlowLog() {
+        @Override
+        public boolean append(QueueEntry entry, boolean persistent) {
+            assertThat(entry.position()).isGreaterThan(appended);
+            appended = entry.position();
+            unflushed.add(RecordingChannel.body(entry.message()));
+            return super.append(entry, persistent);
+        }
+
+        @Override
+        public boolean loads() {
+            return true;
+        }
+    };
+    private final WriteBehindLog log = new WriteBehindLog(disk, new WriteBehind(new Loop(0, new Clock())));
+    private final QueueUnderTest test = new QueueUnderTest(Rules.plain().quorum(), log);
+    private final QueueConsumer consumer = test.consume("c", 0);
+    private final List<String> confirmed = new ArrayList<>();
+    private final List<String> unflushed = new ArrayList<>();
+
+    /** Flushed, or acknowledged. */
+    private final Set<String> safe = new HashSet<>();
+
+    private long appended = -1;
+
+    private final class Clock implements LoopThread {
+        @Override
+        public void execute(Runnable task) {
+            throw new AssertionError("nobody wakes it");
+        }
+
+        @Override
+        public void schedule(Runnable task, long delayMillis) {
+            assertThat(timers).as("one timer at a time").isEmpty();
+            timers.put(test.now + delayMillis, task);
+        }
+
+        @Override
+        public long nowMillis() {
+            return test.now;
+        }
+
+        @Override
+        public void failed(Throwable failure) {
+            throw new AssertionError(failure);
+        }
+    }
+
+    private PublishTicket ticket(String body, int unconfirmed) {
+        return new PublishTicket() {
+            @Override
+            public void accepted() {
+                assertThat(safe.contains(body))
+                        .as("%s is safe when it is confirmed", body)
+                        .isTrue();
+                confirmed.add(body);
+            }
+
+            @Override
+            public void refused() {
+                throw new AssertionError("the queue has no limit");
+            }
+
+            @Override
+            public int unconfirmed() {
+                return unconfirmed;
+            }
+        };
+    }
+
+    private Delivery publish(String body, int unconfirmed) {
+        test.queue.publish(Letter.of(body).message(), ticket(body, unconfirmed), test.now);
+        Delivery delivery = test.channel.taken().get(0);
+        test.queue.written(consumer, delivery.message().footprint(), test.now);
+        return delivery;
+    }
+
+    private void acknowledge(Delivery delivery) {
+        safe.add(RecordingChannel.body(delivery));
+        test.acknowledge(delivery);
+    }
+
+    private void pass(long millis) {
+        for (int i = 0; i < millis; i++) {
+            test.now++;
+            Map.Entry<Long, Runnable> due = timers.headMap(test.now, true).pollFirstEntry();
+            if (due != null) {
+                due.getValue().run();
+            }
+        }
+    }
+
+    private void flush() {
+        safe.addAll(unflushed);
+        unflushed.clear();
+        log.durable(appended);
+        test.queue.durable(appended);
+    }
+
+    /** A first message shows how quick the consumer is, and how much longer the disk takes. */
+    private void learn(long consumerMillis, long moreDiskMillis) {
+        Delivery first = publish("first", 1);
+        pass(consumerMillis);
+        acknowledge(first);
+        pass(moreDiskMillis);
+        flush();
+        assertThat(disk.records).containsExactly("+first", "-first");
+        disk.records.clear();
+        confirmed.clear();
+    }
+
+    @Test
+    void whatIsAcknowledgedInTimeIsConfirmedAndNeverWritten() {
+        learn(0, 0);
+        Delivery delivery = publish("a", 1);
+        assertThat(confirmed).isEmpty();
+        acknowledge(delivery);
+        pass(LONGEST_MILLIS);
+
+        assertThat(confirmed).containsExactly("a");
+        assertThat(disk.records).isEmpty();
+        assertThat(timers).isEmpty();
+    }
+
+    @Test
+    void whatIsNotIsWrittenAndConfirmedByTheDisk() {
+        learn(0, 0);
+        publish("a", MANY);
+        acknowledge(publish("b", MANY));
+        publish("c", MANY);
+        pass(LONGEST_MILLIS);
+
+        assertThat(disk.records).containsExactly("+a", "+c");
+        assertThat(confirmed).containsExactly("b");
+        flush();
+        assertThat(confirmed).containsExactly("b", "a", "c");
+    }
+
+    @Test
+    void whoWaitsForEachConfirmDoesNotWaitBehindThePatient() {
+        learn(0, 0);
+        publish("patient", MANY);
+        publish("impatient", 1);
+        pass(WriteBehind.TICK_MILLIS);
+
+        assertThat(disk.records).containsExactly("+patient", "+impatient");
+    }
+
+    @Test
+    void aConsumerThatIsSlowerThanTheDiskIsWaitedForOnlyWithManyUnderWay() {
+        learn(5, 0);
+        publish("alone", 1);
+        publish("one of many", MANY);
+
+        assertThat(disk.records).containsExactly("+alone");
+    }
+
+    @Test
+    void aSlowDiskIsWorthALongerWait() {
+        learn(5, 20);
+        publish("alone", 1);
+
+        assertThat(disk.records).isEmpty();
+    }
+
+    @Test
+    void aConsumerThatHasStalledIsNotWaitedForAgain() {
+        learn(0, 0);
+        publish("a", MANY);
+        pass(LONGEST_MILLIS);
+        publish("b", MANY);
+
+        assertThat(disk.records).containsExactly("+a", "+b");
+    }
+
+    @Test
+    void whatNoPublisherWouldSendAgainIsWrittenAtOnce() {
+        learn(0, 0);
+        publish("held", MANY);
+        test.publish("without a confirm");
+        publish("of a transaction", 0);
+
+        assertThat(disk.records).containsExactly("+held", "+without a confirm", "+of a transaction");
+    }
+
+    @Test
+    void theDiskIsTimedNowAndThen() {
+        learn(0, 0);
+        for (int millis = 0; millis <= 1_000; millis++) {
+            acknowledge(publish("m", 1));
+            flush();
+            pass(1);
+        }
+
+        assertThat(disk.records).filteredOn("+m"::equals).hasSize(4);
+    }
+
+    @Test
+    void noMoreIsHeldThanMemoryAllows() {
+        learn(0, 0);
+        String half = "x".repeat((int) WriteBehind.MAX_BYTES / 2);
+        acknowledge(publish(half, MANY));
+        publish(half, MANY);
+        assertThat(disk.records.size()).isZero();
+        publish(half, MANY);
+        publish(half, MANY);
+
+        assertThat(disk.records.size()).isEqualTo(2);
+    }
+
+    @Test
+    void aStopWritesAll() {
+        learn(0, 0);
+        publish("a", MANY);
+        log.stop();
+        assertThat(disk.records).containsExactly("+a");
+        publish("b", MANY);
+
+        assertThat(disk.records).containsExactly("+a", "+b");
+    }
+
+    @Test
+    void theLogHasAMessageBeforeItHearsOfItsReturn() {
+        learn(0, 0);
+        test.requeue(publish("a", MANY));
+
+        assertThat(disk.records).containsExactly("+a", "^a");
+    }
+
+    /** A former home hands a message over once more, and waits for all that the queue has taken. */
+    @Test
+    void whoWaitsBehindAMessageThatIsNeverWrittenIsAnswered() {
+        learn(0, 0);
+        Delivery delivery = publish("a", MANY);
+        test.queue.take(new Transfer(delivery, Long.MAX_VALUE, -1), ticket("a", 0), test.now);
+        acknowledge(delivery);
+
+        assertThat(confirmed).containsExactly("a", "a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4, 5})
+    void eachIsConfirmedOnceAndOnlyWhenItIsSafe(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        List<Delivery> open = new ArrayList<>();
+        int published = 0;
+        for (int step = 0; step < 20_000; step++) {
+            int what = random.nextInt(100);
+            if (what < 35) {
+                open.add(publish("m" + published++, random.nextInt(20) * 50));
+            } else if (what < 80 && !open.isEmpty()) {
+                acknowledge(open.remove(random.nextInt(open.size())));
+            } else if (what < 90) {
+                pass(random.nextInt(300) == 0 ? LONGEST_MILLIS : 1);
+            } else {
+                flush();
+            }
+        }
+        pass(LONGEST_MILLIS);
+        flush();
+
+        assertThat(confirmed).hasSize(published);
+        assertThat(new HashSet<>(confirmed)).hasSize(published);
+        long written = disk.records.stream().filter(one -> one.startsWith("+")).count();
+        assertThat(written).as("both ways were taken").isBetween(published / 10L, published * 9L / 10);
+        assertThat(disk.records).doesNotContain("-null").hasSize((int) (2 * written - open.size()));
+    }
+}

@@ -1,0 +1,171 @@
+package io.jumpmq.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.SteadyClock;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+/** Real threads and sockets; the test says when loops share a thread. */
+@Timeout(120)
+@EnabledOnOs(OS.LINUX)
+@SuppressWarnings("FutureReturnValueIgnored")
+class GuestLoopTest {
+    private static final int LOOPS = 3;
+
+    private volatile boolean isShared;
+    private final List<Throwable> defects = new CopyOnWriteArrayList<>();
+    private final EventLoops loops =
+            new EventLoops(LOOPS, SteadyClock.ofMachine(), defects::add, busyNanos -> now -> isShared);
+    private final Loop guest = loops.loops().get(1);
+    private final CompletableFuture<Channel> accepted = new CompletableFuture<>();
+    private final AtomicInteger reads = new AtomicInteger();
+
+    @AfterEach
+    void stop() {
+        loops.close();
+        assertThat(defects).isEmpty();
+    }
+
+    /** Returns when they do. */
+    private void share(boolean shared) throws Exception {
+        isShared = shared;
+        while (threads() != (shared ? 1 : LOOPS)) {
+            Thread.onSpinWait();
+        }
+    }
+
+    private int threads() throws Exception {
+        Set<Thread> threads = new HashSet<>();
+        for (Loop loop : loops.loops()) {
+            threads.add(loops.thread(loop).submit(Thread::currentThread).get());
+        }
+        return threads.size();
+    }
+
+    /** To a server on the guest, which sends back what it reads. */
+    private Socket connect() throws IOException, InterruptedException {
+        Channel server = new ServerBootstrap()
+                .group(loops.thread(guest))
+                .channel(EventLoops.serverChannel())
+                .childHandler(new ChannelInboundHandlerAdapter() {
+                    @Override
+                    public void channelActive(ChannelHandlerContext context) {
+                        accepted.complete(context.channel());
+                    }
+
+                    @Override
+                    public void channelRead(ChannelHandlerContext context, Object read) {
+                        reads.incrementAndGet();
+                        context.writeAndFlush(read);
+                    }
+                })
+                .bind(InetAddress.getLoopbackAddress(), 0)
+                .sync()
+                .channel();
+        Socket socket =
+                new Socket(InetAddress.getLoopbackAddress(), ((InetSocketAddress) server.localAddress()).getPort());
+        socket.setSoTimeout(60_000);
+        return socket;
+    }
+
+    /** All is sent before any is read, so that the server waits to write, too. */
+    @Test
+    void noByteIsLostWhileThreadsChange() throws Exception {
+        byte[] sent = new byte[16 << 20];
+        new Random(1).nextBytes(sent);
+        try (Socket socket = connect()) {
+            FutureTask<byte[]> echo = new FutureTask<>(() -> {
+                socket.getOutputStream().write(sent);
+                return socket.getInputStream().readNBytes(sent.length);
+            });
+            share(true);
+            new Thread(echo).start();
+            while (!echo.isDone()) {
+                share(!isShared);
+            }
+
+            assertThat(Arrays.mismatch(echo.get(), sent)).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void aSocketThatIsNotReadStaysSo() throws Exception {
+        try (Socket socket = connect()) {
+            Channel channel = accepted.get();
+            channel.eventLoop()
+                    .submit(() -> channel.config().setAutoRead(false))
+                    .get();
+            socket.getOutputStream().write(7);
+            share(true);
+            share(false);
+            share(true);
+            assertThat(reads).hasValue(0);
+            channel.config().setAutoRead(true);
+
+            assertThat(socket.getInputStream().read()).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void messagesKeepTheirOrderWhileThreadsChange() throws Exception {
+        List<Integer> received = new ArrayList<>();
+        Loop other = loops.loops().get(2);
+        int count = 20_000;
+        for (int i = 0; i < count; i++) {
+            guest.submit((Integer number) -> guest.send(other, (Integer same) -> received.add(same), number), i);
+            if (i % 100 == 0) {
+                share(!isShared);
+            }
+        }
+
+        assertThat(loops.settle(3, 60_000)).isTrue();
+        assertThat(received).hasSize(count).isSorted();
+    }
+
+    /** The host has a timer of its own far ahead, or it would look once a second. */
+    @Test
+    void aGuestsTimerWakesItsHost() throws Exception {
+        Loop host = loops.loops().get(0);
+        host.submit((Long millis) -> host.schedule(() -> {}, millis), 3_600_000L);
+        share(true);
+        CompletableFuture<Thread> woken = new CompletableFuture<>();
+        guest.submit((Long millis) -> guest.schedule(() -> woken.complete(Thread.currentThread()), millis), 20L);
+
+        assertThat(woken.get())
+                .isSameAs(loops.thread(host).submit(Thread::currentThread).get());
+    }
+
+    @Test
+    void aStopClosesTheSocketsOfGuests() throws Exception {
+        try (Socket socket = connect()) {
+            accepted.get();
+            share(true);
+            loops.close();
+
+            assertThat(socket.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+}

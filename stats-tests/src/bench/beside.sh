@@ -1,0 +1,128 @@
+#!/bin/bash
+# JumpMQ beside RabbitMQ: each is started afresh for each round, and they take turns in going first. Figures go to standard error as they come; at the
+# end, a table of medians, with the least and the most. For Linux.
+#
+#   beside.sh speed [ROUNDS]     about 3 minutes a round
+#   beside.sh memory [ROUNDS]    about 7
+case ${1:-} in
+    speed | memory) ;;
+    *) echo "usage: $0 speed|memory [ROUNDS]" >&2 && exit 2 ;;
+esac
+. "$(dirname "$0")/brokers.sh"
+set -o pipefail
+ulimit -n 8192
+seconds=5
+persistent=(-f persistent --durable)
+
+note() {
+    echo "$1|$broker|$2" | tee -a "$folder/figures" >&2
+}
+
+load() {
+    "$jumpmq" perf -h "$(uri $alone)" --format json -s 1000 "$@" | tr -d ' \n' >"$folder/result"
+}
+
+ring() {
+    load -t x-consistent-hash --queue-pattern t-%d --queue-pattern-to 48 -y 48 -x 2 -K "$@"
+}
+
+# result NAME [PART]: a number of the last load.
+result() {
+    sed -E "s/.*\"$1\":${2:+[^\}]*\"$2\":}([0-9]+).*/\1/" "$folder/result"
+}
+
+# measure NAME LOAD…: the CPU includes connecting, and Java's compilers.
+measure() {
+    local name=$1 before
+    shift
+    "$@" -z 1
+    before=$(cpu $alone)
+    "$@" -z $seconds
+    note "$name: CPU per message, µs" "$(awk "BEGIN { print 1000 * ($(cpu $alone) - $before) / $(result sent) }")"
+    note "$name: per second" $(($(result sent) / seconds))
+    for part in p50 p99; do
+        [ "$(result received)" = 0 ] || note "$name: $part, µs" "$(result latency_us $part)"
+        [[ " $* " != *" -c "* ]] || note "$name: confirm $part, µs" "$(result confirm_latency_us $part)"
+    done
+}
+
+speed() {
+    ring "${persistent[@]}" -c 20 -q 100 -z 6
+    measure "ring, persistent" ring "${persistent[@]}" -c 1000 -q 500
+    measure "ring, persistent, at half that rate" ring "${persistent[@]}" -c 1000 -q 500 -r $(($(result sent) / seconds / 4))
+    measure "ring, persistent, 3,000/s" ring "${persistent[@]}" -c 200 -q 100 -r 1500
+    measure "one queue, persistent, 5,000/s" load "${persistent[@]}" -c 1000 -q 500 -r 5000
+    measure "ring, transient, 1,000/s" ring --durable -a -r 500
+    measure "no consumer, persistent, 5,000/s" load "${persistent[@]}" -c 1000 -y 0 -r 5000
+    measure "no consumer, persistent" load "${persistent[@]}" -c 1000 -y 0
+    measure "ring, transient" ring --durable -a
+}
+
+# resident [VmHWM]: in kB.
+resident() {
+    awk -v name="${1:-VmRSS}:" '$1 == name { print $2 }' "/proc/$(cat "$folder/n$alone.pid")/status"
+}
+
+# Logs in as guest, without heartbeats, and opens a channel.
+connect() {
+    local socket
+    exec {socket}<>"/dev/tcp/127.0.0.1/$((base + 10 * alone))"
+    printf 'AMQP\0\0\x09\1\1\0\0\0\0\0\x24\0\x0a\0\x0b\0\0\0\0\5PLAIN\0\0\0\x0c\0guest\0guest\5en_US\xce' >&"$socket"
+    printf '\1\0\0\0\0\0\x0c\0\x0a\0\x1f\7\xff\0\2\0\0\0\0\xce\1\0\0\0\0\0\x08\0\x0a\0\x28\1/\0\0\xce\1\0\1\0\0\0\5\0\x14\0\x0a\0\xce' >&"$socket"
+    for _ in start tune open-ok channel.open-ok; do LC_ALL=C read -r -d $'\xce' -u "$socket"; done
+}
+
+idle_connections() (
+    for which in first next; do
+        before=$(resident)
+        for _ in $(seq 2000); do connect; done
+        sleep 25
+        note "the $which 2,000 idle connections, kB each" "$(awk "BEGIN { print ($(resident) - $before) / 2000 }")"
+    done
+)
+
+memory() {
+    sleep 22
+    note "at rest, MB" $(($(resident) / 1024))
+    idle_connections
+    start_afresh
+    ring "${persistent[@]}" -c 1000 -q 500 -z $seconds
+    ring --durable -a -z $seconds
+    note "ring at full rate, at most, MB" $(($(resident VmHWM) / 1024))
+    sleep 60
+    note "a minute later, MB" $(($(resident) / 1024))
+    load "${persistent[@]}" -y 0 -c 1000 -C 1000000
+    note "backlog of 1,000,000, MB" $(($(resident) / 1024))
+    load --durable -x 0 -q 500 -D 1000000
+    sleep 2
+    note "2 s after it is drained, MB" $(($(resident) / 1024))
+}
+
+start_afresh() {
+    if [ -f "$folder/n$alone.pid" ]; then
+        end $alone KILL
+        wait "$started" 2>/dev/null || true
+        rm -rf "${folder:?}/n$alone"
+    fi
+    if [ "$broker" = JumpMQ ]; then begin_alone; else begin_rabbitmq $alone; fi
+    started=$!
+}
+
+# summary NAME BROKER: the median (of an even number the lower one), the least, the most.
+summary() {
+    awk -F '|' -v name="$1" -v broker="$2" '$1 == name && $2 == broker { print $3 }' "$folder/figures" | sort -g \
+        | awk '{ all[NR] = $1 < 100 ? sprintf("%.3g", $1) : sprintf("%.0f", $1) } END { print all[int((NR + 1) / 2)], "(" all[1] "–" all[NR] ")" }'
+}
+
+order=(JumpMQ RabbitMQ)
+for _ in $(seq "${2:-5}"); do
+    for broker in "${order[@]}"; do
+        start_afresh
+        "$1"
+    done
+    order=("${order[1]}" "${order[0]}")
+done
+printf '| | RabbitMQ | JumpMQ | ratio |\n|---|---|---|---|\n'
+awk -F '|' '!seen[$1]++ { print $1 }' "$folder/figures" | while read -r name; do
+    echo "$name|$(summary "$name" RabbitMQ)|$(summary "$name" JumpMQ)" | awk -F '|' '{ printf "| %s | %s | %s | %.2g |\n", $1, $2, $3, $3 / $2 }'
+done
