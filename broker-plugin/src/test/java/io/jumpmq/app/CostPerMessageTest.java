@@ -223,6 +223,22 @@ class CostPerMessageTest {
         cost(500, BATCH, PERSISTENT, this::awaitConfirm).requireAtMost(1_950, 0.25, 0.2, 1_350);
     }
 
+    /** Timing decides which are written: the bounds allow for half of them. */
+    @Test
+    void persistentMessagesThatAreAcknowledgedAtOnce() throws IOException {
+        send(new Method.ConfirmSelect(false));
+        send(new Method.BasicConsume("q", "c", false, false, false, false, FieldTable.EMPTY));
+        Cost cost = cost(4_000, 1, PERSISTENT, message -> {
+            int type;
+            do {
+                type = readFrame();
+            } while (type != FrameReader.BODY);
+            send(new Method.BasicAck(message, false));
+            awaitConfirm(message);
+        });
+        cost.requireAtMost(4_550, 5, 6.3, 600);
+    }
+
     /** Each is worth one flush: the note of what was flushed goes with the next message. */
     @Test
     void persistentMessagesOneByOne() throws IOException {

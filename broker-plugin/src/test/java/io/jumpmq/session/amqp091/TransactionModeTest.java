@@ -1,0 +1,87 @@
+package io.jumpmq.session.amqp091;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.FrameWriter;
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.VolatileCatalogLog;
+import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.broker.queue.Publication;
+import io.jumpmq.broker.queue.PublishOutcome;
+import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.session.ConnectionSettings;
+import io.jumpmq.value.FieldTable;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A client takes a message, publishes another in its place, acknowledges the first, and commits. */
+class TransactionModeTest {
+    private final List<Publication> unanswered = new ArrayList<>();
+    private final SteppedBroker broker = new SteppedBroker(
+            SteppedBroker.alone(),
+            TestIds.NODE,
+            new VolatileCatalogLog(),
+            loops -> (queue, site, here) -> slow(here.get()));
+    private final SteppedClient client = broker.connect(ConnectionSettings.DEFAULT);
+
+    /** The same queue, but that it is the test that answers publishers. */
+    private QueuePort slow(QueuePort queue) {
+        return (QueuePort) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {QueuePort.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("publish") && arguments[1] instanceof Publication publication) {
+                        return unanswered.add(publication);
+                    }
+                    return method.invoke(queue, arguments);
+                });
+    }
+
+    @BeforeEach
+    void commit() {
+        ByteBuf out = SteppedClient.opening();
+        FrameWriter.method(out, 1, new Method.QueueDeclare("q", false, true, false, false, false, FieldTable.EMPTY));
+        publish(out);
+        FrameWriter.method(out, 1, new Method.TxSelect());
+        FrameWriter.method(out, 1, new Method.BasicGet("q", false));
+        publish(out);
+        FrameWriter.method(out, 1, new Method.BasicAck(1, false));
+        FrameWriter.method(out, 1, new Method.TxCommit());
+        client.receive(ByteBufUtil.getBytes(out));
+    }
+
+    private static void publish(ByteBuf out) {
+        FrameWriter.method(out, 1, new Method.BasicPublish("", "q", false, false));
+        FrameWriter.content(out, 1, new byte[2], new byte[1], 0);
+    }
+
+    private QueueFigures queue() {
+        broker.settle();
+        return broker.vhost().requireQueue("q").port().figures();
+    }
+
+    @Test
+    void theFirstStaysUntilTheOtherIsSafe() {
+        assertThat(queue().unacknowledged()).isOne();
+        broker.loop()
+                .submit((Publication other) -> other.answer(broker.loop(), PublishOutcome.ACCEPTED), unanswered.get(0));
+
+        assertThat(queue().counters().acknowledged()).isOne();
+    }
+
+    @Test
+    void aClientThatLeavesMeanwhileHasCommittedAllTheSame() {
+        client.hangUp();
+
+        assertThat(queue().counters().acknowledged()).isOne();
+    }
+
+    @Test
+    void theOtherIsNotHeldBackFromTheDisk() {
+        assertThat(unanswered).extracting(Publication::unconfirmed).containsExactly(0);
+    }
+}
