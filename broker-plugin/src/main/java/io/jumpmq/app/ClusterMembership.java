@@ -13,6 +13,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.ClusterNode;
 import io.jumpmq.cluster.EngineCodec;
 import io.jumpmq.cluster.Questions;
+import io.jumpmq.cluster.link.DeferredLinks;
 import io.jumpmq.cluster.link.LocalNode;
 import io.jumpmq.cluster.link.NettyLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
@@ -59,7 +60,7 @@ final class ClusterMembership implements AutoCloseable {
     private final NettyLinks links;
     private final ClusterNode node;
     private final ClusterQueues queues;
-    private volatile boolean begun;
+    private final CompletableFuture<@Nullable Void> begun = new CompletableFuture<>();
     private volatile boolean closed;
 
     /**
@@ -98,15 +99,15 @@ final class ClusterMembership implements AutoCloseable {
                 new Questions(links, catalogLoop),
                 store.catalogRecorder(),
                 new SecureRandom()));
-        queues = new ClusterQueues(incarnation, loops.loops(), formats, links);
+        queues = new ClusterQueues(incarnation, loops.loops(), formats, new DeferredLinks(links, begun));
     }
 
     private @Nullable UUID clusterId() {
-        return begun ? node.cluster() : null;
+        return begun.isDone() ? node.cluster() : null;
     }
 
     private @Nullable Member member(NodeId id) {
-        return begun ? node.member(id) : null;
+        return begun.isDone() ? node.member(id) : null;
     }
 
     CatalogLog log() {
@@ -126,7 +127,7 @@ final class ClusterMembership implements AutoCloseable {
      * few others does not wait for long.
      */
     void begin(Broker broker, StartReport report) throws IOException {
-        begun = true;
+        begun.complete(null);
         queues.serve(broker, self.name());
         RunningBroker.onLoop(catalogLoop, () -> node.share(broker));
         DiskRaftStore.Opened opened = store.openRaftStore(new EngineCodec());

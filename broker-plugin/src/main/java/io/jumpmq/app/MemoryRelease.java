@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives back to the machine what the start, or a burst, has left. Java's heap shrinks only when all of it is collected, for which there
  * is no reason when little happens any more; and the C library keeps what Java's compilers have freed. Clients wait for as long as it
- * takes, so it is done once, in a lull, and not at all while much is in use.
+ * takes, so it is done seldom, in a lull, and not at all while much is in use.
  */
 final class MemoryRelease {
     private static final long LOOK_MILLIS = 500;
@@ -33,8 +33,10 @@ final class MemoryRelease {
     /** A heap that is so much larger than it has been holds a backlog, or has held one. */
     private static final long SWOLLEN_BYTES = 48 << 20;
 
-    /** After so many collections in a period that backlog may be gone. */
-    private static final long BURST_COLLECTIONS = 32;
+    /** After so many collections that backlog may be gone; after twice as many for each time that it was not, up to a bound. */
+    private static final long FIRST_PATIENCE = 8;
+
+    private static final long MAX_PATIENCE = 8_192;
 
     /** With less allocated between two looks, hardly any client is at work. */
     private static final long STILL_BYTES = 512 << 10;
@@ -51,7 +53,9 @@ final class MemoryRelease {
 
     private Heap last;
     private long settledBytes;
+    private long settledCollections;
     private long leastBytes;
+    private long patience = FIRST_PATIENCE;
     private int looks;
     private int lulls;
     private long periodBegan;
@@ -132,8 +136,12 @@ final class MemoryRelease {
         boolean isStill = heap.collections == last.collections && heap.usedBytes - last.usedBytes < STILL_BYTES;
         last = heap;
         boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES && lulls > 0;
-        boolean mayHaveDrained = heap.bytes >= leastBytes + SWOLLEN_BYTES && most >= BURST_COLLECTIONS;
+        boolean mayHaveDrained = isSwollen(heap) && heap.collections - settledCollections >= patience;
         return (hasGrown || mayHaveDrained) && (isStill || lulls >= LONG_LULL) && heap.usedBytes <= MAX_USED_BYTES;
+    }
+
+    private boolean isSwollen(Heap heap) {
+        return heap.bytes >= leastBytes + SWOLLEN_BYTES;
     }
 
     private void countLulls(long collections) {
@@ -152,6 +160,8 @@ final class MemoryRelease {
     /** The heap has shrunk. */
     void settled(Heap heap) {
         settledBytes = heap.bytes;
+        settledCollections = heap.collections;
+        patience = isSwollen(heap) ? Math.min(2 * patience, MAX_PATIENCE) : FIRST_PATIENCE;
         leastBytes = Math.min(leastBytes, heap.bytes);
         periodBegan = heap.collections;
         looks = 0;

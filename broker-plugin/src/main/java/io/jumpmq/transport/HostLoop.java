@@ -29,6 +29,8 @@ final class HostLoop extends SocketLoop {
     GuestLoop newGuest(Parts parts) {
         GuestLoop other = new GuestLoop(parts, this);
         others.add(other);
+        // Netty may drop a task that comes in the very moment of its end, and a guest with it.
+        terminationFuture().addListener(ended -> other.sendHome());
         return other;
     }
 
@@ -71,6 +73,12 @@ final class HostLoop extends SocketLoop {
             more = runSomeTasks();
         }
         return handled;
+    }
+
+    /** With guests a few dozen, not a second's worth. */
+    @Override
+    protected boolean runAllTasks(long timeoutNanos) {
+        return super.runAllTasks(guests.isEmpty() ? timeoutNanos : 0);
     }
 
     private boolean runSomeTasks() {

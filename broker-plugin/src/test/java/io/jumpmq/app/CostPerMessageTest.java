@@ -236,7 +236,7 @@ class CostPerMessageTest {
             send(new Method.BasicAck(message, false));
             awaitConfirm(message);
         });
-        cost.requireAtMost(4_550, 5, 6.3, 600);
+        cost.requireAtMost(3_900, 5, 6.3, 600);
     }
 
     /** Each is worth one flush: the note of what was flushed goes with the next message. */

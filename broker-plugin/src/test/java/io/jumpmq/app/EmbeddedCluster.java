@@ -16,6 +16,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** A cluster whose nodes are all in this process. */
 public final class EmbeddedCluster {
@@ -32,22 +33,7 @@ public final class EmbeddedCluster {
     public static List<JumpMq> start(int count, Path folder, Map<String, String> settings) throws IOException {
         List<JumpMq> nodes = new ArrayList<>();
         for (int i = 1; i <= count; i++) {
-            Settings.Builder all = new Settings.Builder().set("test", "cluster.port", "127.0.0.1:0");
-            settings.forEach((key, value) -> all.set("test", key, value));
-            if (i > 1) {
-                all.set("test", "cluster.join", address(nodes.get(0)));
-            }
-            String name = "n" + i;
-            nodes.add(JumpMq.builder()
-                    .host("127.0.0.1")
-                    .port(0)
-                    .management(0)
-                    .prometheus(0)
-                    .exactNodeName(name)
-                    .threads(1)
-                    .dataDirectory(folder.resolve(name))
-                    .cluster(Objects.requireNonNull(ClusterSettings.of(all.build(), Map.of(), null, name)))
-                    .start());
+            nodes.add(startNode(i, folder, settings, i == 1 ? null : address(nodes.get(0))));
         }
         for (JumpMq node : nodes) {
             await().atMost(Duration.ofMinutes(1))
@@ -58,6 +44,27 @@ public final class EmbeddedCluster {
                             .noneMatch(member -> member.path("role").asText().equals("learner")));
         }
         return nodes;
+    }
+
+    /** Starts one of them, or starts it again. */
+    static JumpMq startNode(int number, Path folder, Map<String, String> settings, @Nullable String contact)
+            throws IOException {
+        Settings.Builder all = new Settings.Builder().set("test", "cluster.port", "127.0.0.1:0");
+        settings.forEach((key, value) -> all.set("test", key, value));
+        if (contact != null) {
+            all.set("test", "cluster.join", contact);
+        }
+        String name = "n" + number;
+        return JumpMq.builder()
+                .host("127.0.0.1")
+                .port(0)
+                .management(0)
+                .prometheus(0)
+                .exactNodeName(name)
+                .threads(1)
+                .dataDirectory(folder.resolve(name))
+                .cluster(Objects.requireNonNull(ClusterSettings.of(all.build(), Map.of(), null, name)))
+                .start();
     }
 
     private static JsonNode status(JumpMq node) throws IOException {

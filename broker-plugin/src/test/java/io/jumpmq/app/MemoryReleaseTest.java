@@ -53,6 +53,21 @@ class MemoryReleaseTest {
     }
 
     @Test
+    void aHeapThatStaysFullIsCollectedEverMoreRarely() {
+        MemoryRelease release = settledAt(GROWN);
+        List<Integer> after = new ArrayList<>();
+        for (int burst = 1; burst <= 100; burst++) {
+            Heap full = new Heap(32L * burst, GROWN, GROWN);
+            assertFalse(release.isDue(full));
+            if (release.isDue(full)) {
+                release.settled(full);
+                after.add(burst);
+            }
+        }
+        assertEquals(List.of(1, 2, 4, 8, 16, 32, 64), after);
+    }
+
+    @Test
     void aBurstThatLeftLittleTakesAWholePeriodOfStandstill() {
         MemoryRelease release = settledAt(SMALL);
         Heap grown = new Heap(100, SMALL, 2 * SMALL);

@@ -26,6 +26,9 @@ import java.util.function.Function;
 
 /** A whole broker without sockets, with the virtual host "/" and the user guest. Its loops and its storage's threads are actors. */
 public final class SimulatedNode {
+    /** So long a queue may hold a message back from the disk. */
+    public static final long WRITE_BEHIND_MILLIS = 45;
+
     public static final String VHOST = "/";
 
     private static final List<ServiceLoader.Provider<ExchangeType>> TYPES =

@@ -49,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BrokerStory {
     private static final long TTL_MILLIS = 5_000;
+    private static final int MAX_WAITS = 5;
     private static final int CLIENTS = 4;
     private static final String ALL = "all";
     private static final List<Kind> FANNED_OUT = List.of(Kind.PLAIN, Kind.QUORUM, Kind.RANKED, Kind.FLEETING);
@@ -534,6 +535,14 @@ final class BrokerStory {
         node.settle();
         leaving.clear();
         hear();
+        // Who had to pause publishes meanwhile, and that may be held back in its turn.
+        for (int waits = 0;
+                waits < MAX_WAITS && !node.isBroken() && clients.stream().anyMatch(Client::awaitsConfirms);
+                waits++) {
+            elapse(SimulatedNode.WRITE_BEHIND_MILLIS);
+            node.settle();
+            hear();
+        }
         assertThat(node.failures()).isEmpty();
         if (!node.isBroken()) {
             clients.forEach(Client::requireSettled);
@@ -542,6 +551,16 @@ final class BrokerStory {
 
     private void advance(long millis) {
         settle();
+        if (millis < 0) {
+            elapse(SimulatedNode.WRITE_BEHIND_MILLIS); // Timers here would go back with the clock, unlike real ones.
+            if (clients.stream().anyMatch(client -> client.peer.isHeldByAlarm())) {
+                return; // Its messages would arrive before they were sent.
+            }
+        }
+        elapse(millis);
+    }
+
+    private void elapse(long millis) {
         clients.forEach(client -> client.waitFor(millis));
         nowMillis += millis;
         node.advance(millis);
@@ -741,6 +760,10 @@ final class BrokerStory {
                         .flatMap(List::stream)
                         .forEach(copy -> copy.heldMillis += millis);
             }
+        }
+
+        boolean awaitsConfirms() {
+            return !unconfirmed.isEmpty() && !peer.isHeldByAlarm();
         }
 
         private long expiry(Kind kind) {

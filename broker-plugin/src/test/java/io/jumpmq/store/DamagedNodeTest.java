@@ -142,6 +142,8 @@ class DamagedNodeTest {
         /** Ends the process, in order or not. */
         private void restart() throws IOException {
             hear();
+            node.advance(SimulatedNode.WRITE_BEHIND_MILLIS);
+            hear();
             assertThat(outstanding).as("not confirmed at rest").isEmpty();
             if (random.nextBoolean()) {
                 client.hangUp();

@@ -32,7 +32,7 @@ public final class QueueEntry {
     @Nullable QueueConsumer consumer;
 
     /** Who waits for the log to make it durable. */
-    @Nullable PublishTicket ticket;
+    @Nullable PendingConfirm confirm;
 
     QueueEntry(Message message, long position, long expiresAtMillis, int priority) {
         this.message = message;

@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What a queue's messages take: which of them its log has, how many of all are persistent, and what headers take in memory. */
 final class QueueStorage {
-    /** Before all positions. */
-    private static final long NOTHING = -1;
 
     private final MessageLog log;
 
@@ -17,8 +15,8 @@ final class QueueStorage {
     /** Of all messages that take memory. */
     private long headerBytes;
 
-    /** Entries whose publishers wait for the log, in the order of their positions. What the log is not to hold only waits for those before it. */
-    private final ArrayDeque<QueueEntry> becomingDurable = new ArrayDeque<>();
+    /** In the order of their positions. */
+    private final ArrayDeque<PendingConfirm> becomingDurable = new ArrayDeque<>();
 
     QueueStorage(MessageLog log) {
         this.log = log;
@@ -43,39 +41,26 @@ final class QueueStorage {
     void append(QueueEntry entry, @Nullable PublishTicket ticket) {
         entry.logged = true;
         countPersistent(entry);
-        entry.ticket = ticket;
+        if (ticket != null) {
+            entry.confirm = new PendingConfirm(entry.position(), ticket);
+            becomingDurable.add(entry.confirm);
+        }
         if (log.append(entry, true)) {
-            accept(entry);
-        } else if (ticket != null) {
-            becomingDurable.add(entry);
+            confirm(entry);
         }
     }
 
     /** A publisher wants to know when all is durable that the log has by now. */
     void awaitDurable(PublishTicket ticket) {
-        QueueEntry last = becomingDurable.peekLast();
-        if (last == null) {
-            ticket.accepted();
-        } else {
-            QueueEntry mark = new QueueEntry(last.message(), last.position(), QueueEntry.NEVER, 0);
-            mark.ticket = ticket;
-            becomingDurable.add(mark);
-        }
+        becomingDurable.add(new PendingConfirm(PendingConfirm.NOTHING, ticket));
+        durable(PendingConfirm.NOTHING);
     }
 
     /** The log says that everything up to and including this position is durable. */
     void durable(long position) {
-        QueueEntry entry = becomingDurable.peek();
-        while (entry != null && (entry.position() <= position || !entry.logged)) {
-            accept(becomingDurable.remove());
-            entry = becomingDurable.peek();
+        while (!becomingDurable.isEmpty() && becomingDurable.element().position() <= position) {
+            becomingDurable.remove().accept();
         }
-    }
-
-    private static void accept(QueueEntry entry) {
-        PublishTicket ticket = entry.ticket;
-        entry.ticket = null;
-        PublishTicket.accept(ticket);
     }
 
     void countPersistent(QueueEntry entry) {
@@ -139,8 +124,14 @@ final class QueueStorage {
         if (entry.logged) {
             entry.logged = false;
             log.delete(entry.position());
-            accept(entry);
-            durable(NOTHING);
+        }
+        confirm(entry);
+    }
+
+    private void confirm(QueueEntry entry) {
+        if (entry.confirm != null) {
+            entry.confirm.accept();
+            durable(PendingConfirm.NOTHING);
         }
     }
 

@@ -65,7 +65,7 @@ public final class WriteBehindLog implements MessageLog {
 
     @Override
     public boolean append(QueueEntry entry, boolean persistent) {
-        int unconfirmed = entry.ticket == null ? 0 : entry.ticket.unconfirmed();
+        int unconfirmed = entry.confirm == null ? 0 : entry.confirm.unconfirmed();
         if (unconfirmed == 0 || isStopped || !log.loads()) {
             return caughtUp().append(entry, persistent);
         }

@@ -10,9 +10,13 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A channel that publishes and settles when it is told to commit. */
 final class TransactionMode implements ChannelMode {
+    /** A queue serves nobody until a closed channel has given up all that it held, and a full disk may hold a commit up for ever. */
+    private static final long CLOSED_COMMIT_MILLIS = 1_000;
+
     private final ChannelMachine channel;
     private final OpenConnection connection;
     private final ChannelPublishing publishing;
@@ -20,9 +24,7 @@ final class TransactionMode implements ChannelMode {
     private List<Publish> publications = new ArrayList<>();
     private List<Settle> settlements = new ArrayList<>();
     private long uncommittedBytes;
-
-    /** Those of a commit that waits for its messages. */
-    private List<Settle> committed = List.of();
+    private @Nullable Commit pending;
 
     /**
      * A message to be published.
@@ -54,26 +56,17 @@ final class TransactionMode implements ChannelMode {
 
     /**
      * Publishes; when every queue has taken its messages, settles, and says commit-ok. So no crash takes both a message and what was made of
-     * it. What one queue refuses does not undo the rest.
+     * it. What one queue refuses does not undo the rest; if one cannot be reached, nothing is settled.
      */
     void commit() {
         List<Publish> published = publications;
-        committed = settlements;
+        Commit commit = new Commit(settlements);
+        pending = commit;
         forgetPublications();
         settlements = new ArrayList<>();
         connection.suspend();
-        Commit commit = new Commit();
         published.forEach(one -> publishing.commit(one.exchange, one.message, one.mandatory, one.queues, commit));
         commit.answered();
-    }
-
-    private void settleCommitted() {
-        if (!committed.isEmpty()) {
-            List<Settle> settled = committed;
-            committed = List.of();
-            settled.forEach(one -> settling.settleNow(one.tag, one.unacked, one.how));
-            settling.settled();
-        }
     }
 
     /** Messages are forgotten; what was settled is held as before. */
@@ -91,8 +84,10 @@ final class TransactionMode implements ChannelMode {
 
     @Override
     public void close() {
-        settleCommitted();
         rollBack();
+        if (pending != null) {
+            channel.loop().schedule(pending::giveUp, CLOSED_COMMIT_MILLIS);
+        }
     }
 
     /** How many messages wait for the commit. */
@@ -105,12 +100,20 @@ final class TransactionMode implements ChannelMode {
         return settlements.size();
     }
 
-    /** A commit that waits for the queues. */
+    /** A commit that waits for the queues, even beyond the end of its channel. */
     final class Commit implements Publication.Settlement {
         /** How many answers are awaited: one is the channel's own. */
         private int open = 1;
 
+        private final List<Settle> settled;
         private boolean failed;
+
+        /** Whether a message has not reached its queue's node, for all that is known. */
+        private boolean isLost;
+
+        private Commit(List<Settle> settled) {
+            this.settled = settled;
+        }
 
         /** One message more has gone to its queues. */
         void sent() {
@@ -120,12 +123,34 @@ final class TransactionMode implements ChannelMode {
         @Override
         public void settled(Publication publication, PublishOutcome outcome) {
             failed |= outcome != PublishOutcome.ACCEPTED;
+            isLost |= outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN;
             answered();
+        }
+
+        private void giveUp() {
+            isLost = true;
+            settleAll();
+        }
+
+        private void settleAll() {
+            settled.forEach(this::settle);
+            settled.clear();
+            settling.settled();
+        }
+
+        private void settle(Settle one) {
+            if (isLost && channel.isOpen()) {
+                settling.putBack(
+                        one.tag, one.unacked); // It returns with all else that the channel holds, in its order.
+            } else {
+                settling.settleNow(one.tag, one.unacked, isLost ? Settlement.REQUEUE : one.how);
+            }
         }
 
         private void answered() {
             if (--open == 0) {
-                settleCommitted();
+                pending = null;
+                settleAll();
                 if (failed) {
                     channel.fail(
                             new AmqpException(ReplyCode.PRECONDITION_FAILED, "partial tx completion"),

@@ -314,6 +314,10 @@ final class QueueModel implements QueueSubject {
             item.stored = false;
             events.add("delete " + item.id);
         }
+        if (item.awaitsLog) {
+            item.awaitsLog = false;
+            events.add(item.id + " accepted");
+        }
     }
 
     private boolean isTooLong() {

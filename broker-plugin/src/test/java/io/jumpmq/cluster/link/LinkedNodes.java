@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.app.ClusterSockets;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Links.Service;
 import io.jumpmq.transport.EventLoops;
+import io.jumpmq.transport.SpreadLoops;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -50,7 +50,7 @@ final class LinkedNodes implements AutoCloseable {
 
     /** One that sends back what comes, and names the loop first. */
     final class Node {
-        final EventLoops loops = new EventLoops(LOOPS, SteadyClock.ofMachine(), defects::add);
+        final EventLoops loops = SpreadLoops.of(LOOPS, defects::add);
         final Incarnation self;
         final NettyLinks links;
 

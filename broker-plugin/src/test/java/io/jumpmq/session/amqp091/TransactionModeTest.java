@@ -19,6 +19,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A client takes a message, publishes another in its place, acknowledges the first, and commits. */
 class TransactionModeTest {
@@ -59,16 +61,20 @@ class TransactionModeTest {
         FrameWriter.content(out, 1, new byte[2], new byte[1], 0);
     }
 
+    private void answer(PublishOutcome outcome) {
+        broker.loop().submit((Publication other) -> other.answer(broker.loop(), outcome), unanswered.get(0));
+    }
+
     private QueueFigures queue() {
         broker.settle();
+        assertThat(broker.failures()).isEmpty();
         return broker.vhost().requireQueue("q").port().figures();
     }
 
     @Test
     void theFirstStaysUntilTheOtherIsSafe() {
         assertThat(queue().unacknowledged()).isOne();
-        broker.loop()
-                .submit((Publication other) -> other.answer(broker.loop(), PublishOutcome.ACCEPTED), unanswered.get(0));
+        answer(PublishOutcome.ACCEPTED);
 
         assertThat(queue().counters().acknowledged()).isOne();
     }
@@ -76,8 +82,31 @@ class TransactionModeTest {
     @Test
     void aClientThatLeavesMeanwhileHasCommittedAllTheSame() {
         client.hangUp();
+        assertThat(queue().unacknowledged()).isOne();
+        answer(PublishOutcome.ACCEPTED);
 
         assertThat(queue().counters().acknowledged()).isOne();
+    }
+
+    @Test
+    void aClientThatHasLeftKeepsNothingForLong() {
+        client.hangUp();
+        broker.advance(1_000);
+        assertThat(queue().ready()).isOne();
+        answer(PublishOutcome.ACCEPTED);
+
+        assertThat(queue().ready()).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"UNREACHABLE, false", "UNKNOWN, false", "UNKNOWN, true"})
+    void theFirstComesBackIfTheOtherMayBeLost(PublishOutcome outcome, boolean hangsUp) {
+        if (hangsUp) {
+            client.hangUp();
+        }
+        answer(outcome);
+
+        assertThat(queue().ready()).isOne();
     }
 
     @Test

@@ -1,0 +1,31 @@
+package io.jumpmq.cluster.link;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.NodeId;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Links that call nobody before their node knows where its members are. Else these would count as unreachable while it starts, and
+ * what has expired in its absence would be dead-lettered into the void.
+ */
+public record DeferredLinks(Links links, CompletionStage<?> begun) implements Links {
+    @Override
+    public void serve(Service service, LaneAcceptor acceptor) {
+        links.serve(service, acceptor);
+    }
+
+    @Override
+    public void open(NodeId peer, Service service, int there, Loop loop, LaneHandler handler) {
+        begun.thenRun(() -> links.open(peer, service, there, loop, handler));
+    }
+
+    @Override
+    public void open(String host, int port, Loop loop, LaneHandler handler) {
+        begun.thenRun(() -> links.open(host, port, loop, handler));
+    }
+
+    @Override
+    public long ignored() {
+        return links.ignored();
+    }
+}
