@@ -1003,6 +1003,12 @@ final class BrokerStory {
                     holder.peer.listen(); // Its channel may be closed, which it has not heard.
                     copy.holder = holder.lost ? null : holder;
                 }
+                for (Client other : clients) {
+                    if (other != this && other.acknowledged.contains(copy)) {
+                        other.peer.listen(); // The same may have made its acknowledgement void.
+                        copy.acknowledged &= !other.lost;
+                    }
+                }
                 assertThat(copy.holder)
                         .as("%s is delivered to one at a time", copy)
                         .isNull();
