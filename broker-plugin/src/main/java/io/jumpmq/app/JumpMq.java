@@ -629,6 +629,12 @@ public final class JumpMq implements AutoCloseable {
         return running;
     }
 
+    /** What messages take of the memory. */
+    long heldBytes() {
+        RunningBroker running = broker;
+        return running == null ? 0 : running.node().broker().memory().heldBytes();
+    }
+
     /** Returns when the change is durable. */
     private void administer(Command command) {
         try {

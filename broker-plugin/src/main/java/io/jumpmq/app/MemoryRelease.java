@@ -5,6 +5,7 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.util.List;
+import java.util.function.LongSupplier;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import org.slf4j.Logger;
@@ -30,13 +31,8 @@ final class MemoryRelease {
     /** By how much the heap has to have grown to be worth it. */
     private static final long GROWN_BYTES = 16 << 20;
 
-    /** A heap that is so much larger than it has been holds a backlog, or has held one. */
-    private static final long SWOLLEN_BYTES = 48 << 20;
-
-    /** After so many collections that backlog may be gone; after twice as many for each time that it was not, up to a bound. */
-    private static final long FIRST_PATIENCE = 8;
-
-    private static final long MAX_PATIENCE = 8_192;
+    /** When queues hold so much less than they did, a backlog is gone. */
+    private static final long DRAINED_BYTES = 24 << 20;
 
     /** With less allocated between two looks, hardly any client is at work. */
     private static final long STILL_BYTES = 512 << 10;
@@ -51,11 +47,9 @@ final class MemoryRelease {
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
-    private Heap last;
+    private Heap last = new Heap(0, 0, 0, 0);
     private long settledBytes;
-    private long settledCollections;
-    private long leastBytes;
-    private long patience = FIRST_PATIENCE;
+    private long mostHeldBytes;
     private int looks;
     private int lulls;
     private long periodBegan;
@@ -66,38 +60,34 @@ final class MemoryRelease {
      *
      * @param collections since the start
      * @param bytes what it takes of the machine's memory
+     * @param heldBytes what messages take of it
      */
-    record Heap(long collections, long usedBytes, long bytes) {
-        static Heap now() {
+    record Heap(long collections, long usedBytes, long bytes, long heldBytes) {
+        static Heap now(LongSupplier heldBytes) {
             MemoryUsage usage = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
             long collections = 0;
             for (GarbageCollectorMXBean collector : COLLECTORS) {
                 collections += collector.getCollectionCount();
             }
-            return new Heap(collections, usage.getUsed(), usage.getCommitted());
+            return new Heap(collections, usage.getUsed(), usage.getCommitted(), heldBytes.getAsLong());
         }
     }
 
-    MemoryRelease(Heap first) {
-        last = first;
-        leastBytes = first.bytes;
-    }
-
     /** Looks now and then, as long as the process lives. */
-    static void start() {
-        Thread thread = new Thread(new MemoryRelease(Heap.now())::run, "jumpmq-memory");
+    static void start(LongSupplier heldBytes) {
+        Thread thread = new Thread(() -> new MemoryRelease().run(heldBytes), "jumpmq-memory");
         thread.setDaemon(true);
         thread.start();
     }
 
-    private void run() {
+    private void run(LongSupplier heldBytes) {
         try {
             while (true) {
                 Thread.sleep(LOOK_MILLIS);
-                if (isDue(Heap.now())) {
+                if (isDue(Heap.now(heldBytes))) {
                     shrinkHeap();
                     trimNativeHeap();
-                    settled(Heap.now());
+                    settled(Heap.now(heldBytes));
                 }
             }
         } catch (InterruptedException e) {
@@ -136,12 +126,9 @@ final class MemoryRelease {
         boolean isStill = heap.collections == last.collections && heap.usedBytes - last.usedBytes < STILL_BYTES;
         last = heap;
         boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES && lulls > 0;
-        boolean mayHaveDrained = isSwollen(heap) && heap.collections - settledCollections >= patience;
-        return (hasGrown || mayHaveDrained) && (isStill || lulls >= LONG_LULL) && heap.usedBytes <= MAX_USED_BYTES;
-    }
-
-    private boolean isSwollen(Heap heap) {
-        return heap.bytes >= leastBytes + SWOLLEN_BYTES;
+        mostHeldBytes = Math.max(mostHeldBytes, heap.heldBytes);
+        boolean hasDrained = mostHeldBytes - heap.heldBytes >= DRAINED_BYTES;
+        return (hasGrown || hasDrained) && (isStill || lulls >= LONG_LULL) && heap.usedBytes <= MAX_USED_BYTES;
     }
 
     private void countLulls(long collections) {
@@ -160,9 +147,7 @@ final class MemoryRelease {
     /** The heap has shrunk. */
     void settled(Heap heap) {
         settledBytes = heap.bytes;
-        settledCollections = heap.collections;
-        patience = isSwollen(heap) ? Math.min(2 * patience, MAX_PATIENCE) : FIRST_PATIENCE;
-        leastBytes = Math.min(leastBytes, heap.bytes);
+        mostHeldBytes = heap.heldBytes;
         periodBegan = heap.collections;
         looks = 0;
         lulls = 0;

@@ -163,7 +163,7 @@ final class ServerCommand implements Callable<Integer> {
         System.out.printf(
                 "JumpMQ is ready: %s (%d ms)%n",
                 String.join(", ", listening), (System.nanoTime() - started) / 1_000_000);
-        MemoryRelease.start();
+        MemoryRelease.start(broker::heldBytes);
         return process.serve(broker);
     }
 

@@ -23,9 +23,9 @@ class MemoryReleaseTest {
         for (int i = 0; i < recent.length; i++) {
             total += recent[i];
             for (int look = 0; look < MemoryRelease.LOOKS_PER_PERIOD; look++) {
-                if (release.isDue(new Heap(total, ((long) i * MemoryRelease.LOOKS_PER_PERIOD + look) * MIB, heap))) {
+                if (release.isDue(new Heap(total, ((long) i * MemoryRelease.LOOKS_PER_PERIOD + look) * MIB, heap, 0))) {
                     heap = SMALL;
-                    release.settled(new Heap(total, 0, heap));
+                    release.settled(new Heap(total, 0, heap, 0));
                     over.add(i);
                 }
             }
@@ -34,8 +34,8 @@ class MemoryReleaseTest {
     }
 
     private static MemoryRelease settledAt(long heapBytes) {
-        MemoryRelease release = new MemoryRelease(new Heap(0, 0, SMALL));
-        release.settled(new Heap(0, 0, heapBytes));
+        MemoryRelease release = new MemoryRelease();
+        release.settled(new Heap(0, 0, heapBytes, 0));
         return release;
     }
 
@@ -43,7 +43,8 @@ class MemoryReleaseTest {
     @Test
     void whatABacklogTookGoesBackAtTheFirstStandstillAndOnce() {
         MemoryRelease release = settledAt(GROWN);
-        Heap drained = new Heap(100, SMALL, GROWN);
+        release.settled(new Heap(0, GROWN, GROWN, 32 * MIB));
+        Heap drained = new Heap(1, GROWN, GROWN, 0);
         assertFalse(release.isDue(drained));
         assertTrue(release.isDue(drained));
         release.settled(drained);
@@ -53,24 +54,19 @@ class MemoryReleaseTest {
     }
 
     @Test
-    void aHeapThatStaysFullIsCollectedEverMoreRarely() {
+    void aBacklogThatStaysIsNoReason() {
         MemoryRelease release = settledAt(GROWN);
-        List<Integer> after = new ArrayList<>();
         for (int burst = 1; burst <= 100; burst++) {
-            Heap full = new Heap(32L * burst, GROWN, GROWN);
+            Heap full = new Heap(32L * burst, GROWN, GROWN, 32 * MIB);
             assertFalse(release.isDue(full));
-            if (release.isDue(full)) {
-                release.settled(full);
-                after.add(burst);
-            }
+            assertFalse(release.isDue(full));
         }
-        assertEquals(List.of(1, 2, 4, 8, 16, 32, 64), after);
     }
 
     @Test
     void aBurstThatLeftLittleTakesAWholePeriodOfStandstill() {
         MemoryRelease release = settledAt(SMALL);
-        Heap grown = new Heap(100, SMALL, 2 * SMALL);
+        Heap grown = new Heap(100, SMALL, 2 * SMALL, 0);
         for (int look = 1; look < 2 * MemoryRelease.LOOKS_PER_PERIOD; look++) {
             assertFalse(release.isDue(grown));
         }

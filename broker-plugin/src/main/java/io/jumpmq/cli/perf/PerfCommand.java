@@ -63,7 +63,8 @@ public final class PerfCommand implements Callable<Integer> {
 
     @Option(
             names = "--amqp10",
-            description = "Publishes and consumes over AMQP 1.0; what is declared is so over 0-9-1.")
+            description =
+                    "Publishes and consumes over AMQP 1.0; what is declared is so over 0-9-1. A message has to fit one frame (128 kB by default).")
     private boolean amqp10;
 
     @Option(
