@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import java.util.Arrays;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,7 +24,7 @@ final class Histories {
     /** The shortest step of a time that is nearly a multiple of the one that samples are taken in. */
     private static final long SLACK_MILLIS = 500;
 
-    private final Map<Object, One> all = new ConcurrentHashMap<>();
+    private final Map<Object, Past> all = new ConcurrentHashMap<>();
     private final long maxBytes;
     private long bytes;
 
@@ -31,50 +32,64 @@ final class Histories {
         this.maxBytes = maxBytes;
     }
 
-    private static final class One {
-        private final Runs fine;
-        private final Runs coarse;
+    private sealed interface Past permits Flat, Varied { int bytes(); }
 
-        One(int width) {
-            fine = new Runs(width, FINE_KEPT);
-            coarse = new Runs(width, COARSE_KEPT);
-        }
+/** Of what has never changed, as that of most channels and queues where there are thousands. */
+private static final class Flat implements Past {
+private final long[] values;
+private final long firstMillis;
+private volatile long lastMillis;
 
-        int bytes() {
-            return fine.bytes() + coarse.bytes();
-        }
-    }
+Flat(long atMillis, long[] values) { this.values = values; this.firstMillis = atMillis; this.lastMillis = atMillis; }
 
-    /** What something, known by {@code key}, counts now. */
-    void add(Object key, long atMillis, long... values) {
-        One one = all.get(key);
-        if (one == null) {
-            int needed = 2 * Runs.firstBytes(values.length);
-            if (bytes + needed > maxBytes) {
-                return;
-            }
-            bytes += needed;
-            one = new One(values.length);
-            all.put(key, one);
-        }
-        synchronized (one) {
-            add(one.fine, atMillis, values);
-            if (one.coarse.isEmpty() || atMillis - one.coarse.lastMillis() >= COARSE_MILLIS - SLACK_MILLIS) {
-                add(one.coarse, atMillis, values);
-            }
-        }
-    }
+/** As much as it needs with its first change. */
+@Override
+public int bytes() { return 2 * Runs.firstBytes(values.length); }
 
-    private void add(Runs runs, long atMillis, long... values) {
-        int more = runs.bytesToGrow(values);
-        if (more > 0 && bytes + more <= maxBytes) {
-            bytes += more;
-            runs.grow();
-        }
-        runs.add(atMillis, values);
-    }
+Varied unfold() {
+Varied same = new Varied(new Runs(values.length, FINE_KEPT), new Runs(values.length, COARSE_KEPT));
+long last = lastMillis;
+same.fine.add(firstMillis, values);
+same.fine.add(last, values);
+same.coarse.add(firstMillis, values);
+same.coarse.add(last - (last - firstMillis) % COARSE_MILLIS, values);
+return same;
+}
+}
 
-    /** What it takes. */
+private record Varied(Runs fine, Runs coarse) implements Past {
+@Override
+public int bytes() { return fine.bytes() + coarse.bytes(); }
+}
+
+/** What something, known by {@code key}, counts now. The caller leaves the numbers as they are. */
+void add(Object key, long atMillis, long... values) {
+Past past = all.get(key);
+if (past == null) { begin(key, new Flat(atMillis, values)); }
+else if (past instanceof Flat flat && Arrays.equals(flat.values, values)) { flat.lastMillis = atMillis; }
+else { Varied varied = unfolded(past); add(varied, atMillis, values); all.put(key, varied); }
+}
+
+private void add(Varied one, long atMillis, long... values) {
+synchronized (one) {
+add(one.fine, atMillis, values);
+if (atMillis - one.coarse.lastMillis() >= COARSE_MILLIS - SLACK_MILLIS) { add(one.coarse, atMillis, values); }
+}
+}
+
+private void add(Runs runs, long atMillis, long... values) {
+int more = runs.bytesToGrow(values);
+if (more > 0 && bytes + more <= maxBytes) { bytes += more; runs.grow(); }
+runs.add(atMillis, values);
+}
+
+private void begin(Object key, Past past) {
+if (bytes + past.bytes() <= maxBytes) { bytes += past.bytes(); all.put(key, past); }
+}
+
+private static Varied unfolded(Past past) { return past instanceof Flat flat ? flat.unfold() : (Varied) past; }
+
+/** What it takes. */
     long bytes() {
         return bytes;
     }
@@ -96,10 +111,7 @@ final class Histories {
      * @param names of the numbers of {@link #add}, in the same order
      */
     void describe(Map<String, @Nullable Object> document, Object key, List<String> names, @Nullable SampleRange range) {
-        One one = range == null ? null : all.get(key);
-        if (range == null || one == null) {
-            return;
-        }
+        Past past = all.get(key); if (range == null || past == null) { return; } Varied one = unfolded(past);
         synchronized (one) {
             boolean isFine = range.ageMillis() <= FINE_AGE_MILLIS;
             Runs runs = isFine ? one.fine : one.coarse;

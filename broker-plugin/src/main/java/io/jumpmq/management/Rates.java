@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -12,23 +13,29 @@ import org.jspecify.annotations.Nullable;
  * with it. One thread samples, any reads.
  */
 final class Rates {
-    /** The rates of all that does nothing. */
+    /** The rates of what was sampled once. */
     private static final double[] STILL = {};
 
-    private volatile Map<Object, Series> series = Map.of();
+    private final Map<Object, Series> series = new ConcurrentHashMap<>();
     private long sampledMillis;
 
-    @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    private record Series(long[] values, double[] perSecond, long sampledMillis, long changedMillis) {
-        /** Whether a later sample found the same. */
-        boolean isIdle() {
-            return changedMillis < sampledMillis;
-        }
-    }
+    private static final class Series {
+private final long[] values;
+private final double[] perSecond;
+private final long changedMillis;
 
-    /** A sample in the making. */
+/** The last sample that found these values. */
+private volatile Sample seen;
+
+Series(long[] values, double[] perSecond, Sample seen) { this.values = values; this.perSecond = perSecond; this.changedMillis = seen.atMillis; this.seen = seen; }
+
+/** Whether a later sample found the same. */
+boolean isIdle() { return changedMillis < seen.atMillis; }
+}
+
+/** A sample in the making. */
     final class Sample {
-        private final Map<Object, Series> next = new HashMap<>();
+        
         private final long atMillis;
 
         private Sample(long atMillis) {
@@ -47,31 +54,19 @@ final class Rates {
 
         private void note(Object key, double min, long... values) {
             Series before = series.get(key);
-            boolean same = before != null && Arrays.equals(before.values, values);
-            if (before != null && same && before.isIdle()) {
-                next.put(key, before);
-                return;
-            }
+            if (before != null && Arrays.equals(before.values, values)) { before.seen = this; return; }
             double[] perSecond = STILL;
-            if (before != null && !same && atMillis > sampledMillis) {
+            if (before != null && atMillis > sampledMillis) {
                 perSecond = new double[values.length];
                 for (int i = 0; i < values.length; i++) {
                     perSecond[i] = Math.max(min, (values[i] - before.values[i]) * 1000.0 / (atMillis - sampledMillis));
                 }
             }
-            next.put(
-                    key,
-                    new Series(values, perSecond, atMillis, before != null && same ? before.changedMillis : atMillis));
+            series.put(key, new Series(values, perSecond, this));
         }
 
-        /** Of all that was counted. */
-        Set<Object> keys() {
-            return next.keySet();
-        }
-
-        /** From now on, this is what is read. */
-        void done() {
-            series = next;
+        /** What was not counted is forgotten. */
+void done() { series.values().removeIf(one -> one.seen != this);
             sampledMillis = atMillis;
         }
     }
@@ -81,10 +76,13 @@ final class Rates {
         return new Sample(nowMillis);
     }
 
-    /** How fast one number of something grew, per second; 0 when there were no two samples yet. */
+    /** Of all that the last sample has counted. */
+Set<Object> keys() { return series.keySet(); }
+
+/** How fast one number of something grew, per second; 0 when there were no two samples yet. */
     double of(Object key, int index) {
         Series known = series.get(key);
-        return known == null || known.perSecond.length == 0 ? 0 : known.perSecond[index];
+        return known == null || known.isIdle() || known.perSecond.length == 0 ? 0 : known.perSecond[index];
     }
 
     /** Since when something's numbers are what they are, in milliseconds since 1970; null when the last two samples differ. */

@@ -84,9 +84,7 @@ final class Runs {
         return (oldest + index) % times.length;
     }
 
-    boolean isEmpty() {
-        return count == 0;
-    }
+    
 
     long firstMillis() {
         return times[at(0)];

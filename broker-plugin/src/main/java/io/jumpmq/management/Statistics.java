@@ -130,7 +130,7 @@ final class Statistics {
         }
         Map<String, long[]> vhostMessages = new LinkedHashMap<>();
         Map<String, long[]> vhostOctets = new LinkedHashMap<>();
-        for (ConnectionInfo connection : connections()) {
+        ConnectionSurvey.forEach(node.connections().all(), connection -> {
             long[] octets = {
                 connection.socket().receivedBytes(), connection.socket().sentBytes()
             };
@@ -141,8 +141,8 @@ final class Statistics {
                 note(sample, nowMillis, channel.counters(), ofChannel);
                 add(vhostMessages.computeIfAbsent(connection.vhost(), unused -> new long[ofChannel.length]), ofChannel);
             }
-        }
-        vhostMessages.forEach((vhost, values) -> note(sample, nowMillis, new Key(vhost, Of.NODE), values));
+        });
+vhostMessages.forEach((vhost, values) -> note(sample, nowMillis, new Key(vhost, Of.NODE), values));
         vhostOctets.forEach((vhost, values) -> note(sample, nowMillis, new Key(vhost, Of.OCTETS), values));
         sample.add(Of.NODE, all);
         sample.addLevels(Of.DEPTHS, depth);
@@ -153,7 +153,7 @@ final class Statistics {
         long[] level = NodeFigures.levels(node);
         sample.addLevels(Of.LEVELS, level);
         sample.done();
-        histories.retain(sample.keys());
+        histories.retain(rates.keys());
         messages.add(nowMillis, all);
         depths.add(nowMillis, depth);
         disk.add(nowMillis, disk(store));
@@ -181,7 +181,7 @@ final class Statistics {
 
     /** All open connections. */
     List<ConnectionInfo> connections() {
-        return onTheirLoops(node.connections().all(), Connections.Live::loop, Connections.Live::describe);
+        List<ConnectionInfo> all = new ArrayList<>(); ConnectionSurvey.forEach(node.connections().all(), all::add); return all;
     }
 
     /** When the heads of these queues were published, in seconds since 1970, by the queues' ids; of those that tell. */
@@ -196,41 +196,7 @@ final class Statistics {
         return timestamps;
     }
 
-    /** Asks each thing something on its loop, a loop once for all of its things; the answers that are not null. */
-    private static <T, R> List<R> onTheirLoops(
-            Collection<T> things, Function<T, Loop> loop, Function<T, @Nullable R> question) {
-        Map<Loop, List<T>> byLoop = new LinkedHashMap<>();
-        things.forEach(thing -> byLoop.computeIfAbsent(loop.apply(thing), unused -> new ArrayList<>())
-                .add(thing));
-        List<CompletableFuture<List<R>>> answers = new ArrayList<>();
-        byLoop.forEach((asked, its) -> {
-            CompletableFuture<List<R>> answer = new CompletableFuture<>();
-            answers.add(answer);
-            asked.submit(
-                    (List<T> all) -> {
-                        try {
-                            answer.complete(answers(all, question));
-                        } catch (RuntimeException | Error e) {
-                            answer.completeExceptionally(e);
-                        }
-                    },
-                    its);
-        });
-        List<R> all = new ArrayList<>();
-        answers.forEach(answer -> all.addAll(Call.await(answer)));
-        return all;
-    }
-
-    private static <T, R> List<R> answers(List<T> things, Function<T, @Nullable R> question) {
-        List<R> told = new ArrayList<>();
-        for (T thing : things) {
-            R one = question.apply(thing);
-            if (one != null) {
-                told.add(one);
-            }
-        }
-        return told;
-    }
+    
 
     /** What all channels have done. */
     private long[] messages() {

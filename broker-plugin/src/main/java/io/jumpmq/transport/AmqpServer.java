@@ -152,7 +152,7 @@ public final class AmqpServer implements BrokerListener, AutoCloseable {
                         ids.incrementAndGet(),
                         protocols,
                         loops.of(channel.eventLoop()),
-                        loops.sockets(channel.eventLoop()),
+                        loops.socketLoop(channel.eventLoop()),
                         broker,
                         authenticator,
                         settings,

@@ -36,10 +36,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         implements ConnectionOutput, ConnectionListener, Connections.Live {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.connection");
     private static final Logger AUDIT = LoggerFactory.getLogger("jumpmq.audit");
-    private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    /** However many connections a loop has, their ticks wake it only so often a second. */
-    private static final int TICK_SLOTS = 50;
+    
 
     private static final int LOGGED_NAME = 100;
 
@@ -54,7 +51,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private final long id;
     private final List<Protocol> protocols;
     private final Loop loop;
-    private final LoopSockets sockets;
+    private final SocketLoop socketLoop;
     private final Coalescing.Source reads = new Coalescing.Source();
     private final Broker broker;
     private final Authenticator authenticator;
@@ -64,13 +61,13 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private final Connections open;
     private final SocketCounters counters;
     private final Runnable flush = this::flush;
-    private final Runnable tick = this::tick;
+    private final Runnable tick = () -> run(this::tick);
 
     private @Nullable ChannelHandlerContext context;
     private @Nullable Connection connection;
     private @Nullable ByteBuf unread;
     private @Nullable ByteBuf out;
-    private @Nullable ScheduledFuture<?> ticking;
+    private Ticks.@Nullable Group ticking;
     private @Nullable LingeringClose lingering;
     private final SendWatch sending;
     private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
@@ -97,7 +94,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             long id,
             List<Protocol> protocols,
             Loop loop,
-            LoopSockets sockets,
+            SocketLoop socketLoop,
             Broker broker,
             Authenticator authenticator,
             ConnectionSettings settings,
@@ -107,7 +104,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         this.id = id;
         this.protocols = protocols;
         this.loop = loop;
-        this.sockets = sockets;
+        this.socketLoop = socketLoop;
         this.broker = broker;
         this.counters = SocketCounters.ofConnection(broker.socketCounters(loop));
         this.authenticator = authenticator;
@@ -138,8 +135,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
                 this,
                 this);
         connection = new ProtocolNegotiation(protocols, born, chosen -> connection = chosen);
-        long first = TICK_NANOS - Math.floorMod(System.nanoTime(), TICK_NANOS / TICK_SLOTS);
-        ticking = ctx.executor().scheduleAtFixedRate(() -> run(tick), first, TICK_NANOS, TimeUnit.NANOSECONDS);
+        ticking = socketLoop.ticks().add(tick);
     }
 
     private void tick() {
@@ -150,9 +146,11 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (ctx != null && lingering == null && sending.isStuck(ctx.channel(), loop.nowMillis())) {
             failed("reads nothing: no byte could be sent for " + settings.sendTimeoutMillis()
                     + " ms (tcp_listen_options.send_timeout)");
-            ctx.close(); // Nobody would read why.
-        }
-    }
+            stopTicking(); // TLS takes some seconds to give up on its last words.
+ctx.close(); // Nobody would read why.
+} }
+
+private void stopTicking() { if (ticking != null) { ticking.remove(tick); } }
 
     /** Runs something for this connection: a defect met there ends it, and harms no other. */
     private void run(Runnable action) {
@@ -172,7 +170,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf read = (ByteBuf) message;
         counters.received(read.readableBytes());
-        sockets.coalescing().found(reads, read.readableBytes());
+        socketLoop.sockets().coalescing().found(reads, read.readableBytes());
         if (lingering != null) {
             lingering.drop(read);
             return;
@@ -270,9 +268,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (open.remove(this)) {
             broker.events().count(NodeCounters.Event.CONNECTION_CLOSED);
         }
-        if (ticking != null) {
-            ticking.cancel(false);
-        }
+        stopTicking();
         Connection ended = connection;
         if (ended != null) {
             run(ended::onClosed);

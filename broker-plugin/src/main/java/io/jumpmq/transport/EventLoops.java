@@ -107,9 +107,7 @@ public final class EventLoops implements AutoCloseable {
         return known(byExecutor, eventLoop);
     }
 
-    LoopSockets sockets(EventLoop eventLoop) {
-        return socketLoops.get(of(eventLoop).index()).sockets();
-    }
+    SocketLoop socketLoop(EventLoop eventLoop) { return socketLoops.get(of(eventLoop).index()); }
 
     private static <K, T> T known(IdentityHashMap<K, T> all, K loop) {
         T its = all.get(loop);

@@ -12,7 +12,9 @@ import java.util.function.Consumer;
 class SocketLoop extends SingleThreadIoEventLoop {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    /** 0 until its thread has started. */
+    private final Ticks ticks = new Ticks(this);
+
+/** 0 until its thread has started. */
     private volatile long threadId;
 
     /**
@@ -32,7 +34,9 @@ class SocketLoop extends SingleThreadIoEventLoop {
         return THREADS.isThreadCpuTimeSupported() && THREADS.isThreadCpuTimeEnabled();
     }
 
-    final LoopSockets sockets() {
+    final Ticks ticks() { return ticks; }
+
+final LoopSockets sockets() {
         return (LoopSockets) ioHandler();
     }
 
