@@ -95,17 +95,21 @@ final class MemoryRelease {
         }
     }
 
-    /** Under load the heap has room to spare, which saves collections; now it keeps little. */
+    /** Under load the heap has room to spare, which saves collections; now it keeps little. With none, the next clients would wait for all of it to be collected again. */
     private static void shrinkHeap() {
         HotSpotDiagnosticMXBean options = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
         String min = options.getVMOption(MIN_FREE).getValue();
         String max = options.getVMOption(MAX_FREE).getValue();
-        options.setVMOption(MIN_FREE, "0");
-        options.setVMOption(MAX_FREE, FREE_PERCENT_AT_REST);
-        System.gc();
-        options.setVMOption(MAX_FREE, max);
-        options.setVMOption(MIN_FREE, min);
-    }
+        keepFree(options, FREE_PERCENT_AT_REST, FREE_PERCENT_AT_REST);
+System.gc();
+keepFree(options, min, max);
+}
+
+private static void keepFree(HotSpotDiagnosticMXBean options, String minPercent, String maxPercent) {
+options.setVMOption(MIN_FREE, "0"); // Java lets it be above the other at no time.
+options.setVMOption(MAX_FREE, maxPercent);
+options.setVMOption(MIN_FREE, minPercent);
+}
 
     private static void trimNativeHeap() {
         try {

@@ -2,8 +2,10 @@ package io.jumpmq.session;
 
 /** When a client was heard last and spoken to last. Until an interval is agreed on, silence means nothing. */
 public final class Heartbeat {
-    /** Ticks that come this late after the one before came late because of us. */
-    private static final long MAX_TICK_MILLIS = 2_000;
+    private static final long TICK_MILLIS = 1_000;
+
+/** Ticks that come this late after the one before came late because of us. */
+    private static final long MAX_TICK_MILLIS = 2 * TICK_MILLIS;
 
     private long silenceMillis;
     private long intervalMillis;
@@ -56,8 +58,8 @@ public final class Heartbeat {
         return silenceMillis > 0 && nowMillis - lastReadMillis > silenceMillis;
     }
 
-    /** Whether the client would miss us soon. */
+    /** Whether the client would miss us soon, or before the next tick. */
     public boolean isDue(long nowMillis) {
-        return intervalMillis > 0 && nowMillis - lastWrittenMillis >= intervalMillis / 2;
+        return intervalMillis > 0 && nowMillis - lastWrittenMillis >= Math.min(intervalMillis / 2, intervalMillis - TICK_MILLIS);
     }
 }

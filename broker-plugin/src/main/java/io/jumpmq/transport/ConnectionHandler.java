@@ -1,5 +1,6 @@
 package io.jumpmq.transport;
 
+import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.broker.loop.Loop;
@@ -262,8 +263,13 @@ private void stopTicking() { if (ticking != null) { ticking.remove(tick); } }
         }
     }
 
-    @Override
-    public void channelInactive(ChannelHandlerContext ctx) {
+    /** A client's close_notify is the end of its input, whether or not that of TCP follows. */
+@Override
+public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+if (event instanceof SslCloseCompletionEvent closed && closed.isSuccess() && lingering == null) { ctx.close(); }
+}
+
+@Override public void channelInactive(ChannelHandlerContext ctx) {
         all.remove(this);
         if (open.remove(this)) {
             broker.events().count(NodeCounters.Event.CONNECTION_CLOSED);

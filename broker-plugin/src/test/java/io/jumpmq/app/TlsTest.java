@@ -1,5 +1,9 @@
 package io.jumpmq.app;
 
+import io.jumpmq.amqp.Opening;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.ByteBuf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -122,7 +126,26 @@ class TlsTest {
         }
     }
 
-    private static void sendBulk(Socket socket) {
+    @Test
+void aCloseNotifyEndsTheConnectionThoughItsSocketStaysOpen() throws Exception {
+try (JumpMq broker = start(server.tls());
+Socket plain = new Socket("localhost", broker.port()) {
+@Override
+public void shutdownOutput() {} // Java's TLS would send a FIN as well.
+};
+Socket secure = server.trust().getSocketFactory().createSocket(plain, "localhost", broker.port(), false)) {
+ByteBuf opening = Unpooled.buffer();
+Opening.write(opening, 1, 0);
+secure.setSoTimeout(10_000);
+secure.getOutputStream().write(ByteBufUtil.getBytes(opening));
+
+secure.shutdownOutput();
+
+assertThat(plain.getInputStream().readAllBytes()).as("all, up to the end").isNotEmpty();
+}
+}
+
+private static void sendBulk(Socket socket) {
         try {
             socket.getOutputStream().write(new byte[1 << 20]);
         } catch (IOException e) {

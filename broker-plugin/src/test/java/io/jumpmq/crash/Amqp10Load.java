@@ -1,4 +1,4 @@
-package io.jumpmq.app;
+package io.jumpmq.crash;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

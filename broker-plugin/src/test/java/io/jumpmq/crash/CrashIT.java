@@ -1,5 +1,6 @@
-package io.jumpmq.app;
+package io.jumpmq.crash;
 
+import io.jumpmq.app.ServerJar;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
