@@ -1,5 +1,7 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.queue.HomeCongestion;
+import org.jspecify.annotations.Nullable;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -21,8 +23,8 @@ import java.util.WeakHashMap;
  * Dead letters on their way from one queue to others. Each queue answers for itself, so that a dead letter that has to be
  * sent again goes to those alone that do not have it yet. On the loop of the queue in which the messages died.
  *
- * <p>Those on their way to another node count as this one's memory, so that a slow link stops what feeds them: publishers, and loading.
- * They do not wait for credit: two nodes with alarms would wait for each other for ever.
+ * <p>Those on their way count as this node's memory, so that a slow link or disk stops publishers. They do not wait for credit: two nodes with
+ * alarms would wait for each other for ever. It is loading from the log that waits while they {@linkplain #areBehind are behind}.
  */
 final class DeadLetterDeliveries {
     /** Told what became of a dead letter. */
@@ -31,7 +33,10 @@ final class DeadLetterDeliveries {
         void answered(QueueEntry entry, boolean safe);
     }
 
-    private final Catalog catalog;
+    private static final long WINDOW_BYTES = 4 << 20;
+
+private final Broker broker;
+private final Catalog catalog;
     private final MemoryBudget memory;
     private final QueueRecord source;
     private final Loop home;
@@ -40,9 +45,14 @@ final class DeadLetterDeliveries {
     /** Who has taken a dead letter that others have refused. Weak: its queue may be purged meanwhile. */
     private final Map<QueueEntry, Set<QueuePort>> taken = new WeakHashMap<>();
 
-    DeadLetterDeliveries(Catalog catalog, MemoryBudget memory, QueueRecord source, Loop home, Sender sender) {
-        this.catalog = catalog;
-        this.memory = memory;
+    /** What those take that have no answer yet. */
+private long openBytes;
+
+/** A queue that was sent one while its node could take no more; transient ones are answered all the same. */
+private @Nullable QueuePort congested;
+
+DeadLetterDeliveries(Broker broker, QueueRecord source, Loop home, Sender sender) {
+        this.broker = broker; this.catalog = broker.catalog(); this.memory = broker.memory();
         this.source = source;
         this.home = home;
         this.sender = sender;
@@ -79,21 +89,34 @@ final class DeadLetterDeliveries {
     }
 
     private void sendTo(QueuePort target, Message message, Publication.Settlement settlement) {
-        target.publish(
-                home, new Publication(message, 0, 1, home, target.isHere() ? settlement : hold(message, settlement)));
-    }
+        if (congestionAt(target) != null) { congested = target; }
+long bytes = (target.isHere() ? 1L : 2L) * message.footprint(); // A link has an encoded copy.
+hold(bytes);
+target.publish(home, new Publication(message, 0, 1, home, (publication, outcome) -> { hold(-bytes); settlement.settled(publication, outcome); }));
+}
 
-    /** Counts a message until it is settled: twice, for its link has an encoded copy. */
-    private Publication.Settlement hold(Message message, Publication.Settlement settlement) {
-        long bytes = 2L * message.footprint();
-        memory.add(bytes);
-        return (publication, outcome) -> {
-            memory.add(-bytes);
-            settlement.settled(publication, outcome);
-        };
-    }
+private void hold(long bytes) { openBytes += bytes; memory.add(bytes); }
 
-    /** A dead letter is safe, or given up. */
+/**
+ * Whether no more should come for now.
+ *
+ * @param isConsumed whether clients wait for the queue's messages: an alarm does not hold them up, for it may be they who end it
+ */
+boolean areBehind(boolean isConsumed) {
+HomeCongestion there = congested == null ? null : congestionAt(congested);
+if (there == null) { congested = null; }
+else if (!isConsumed || there.alarm().isEmpty() || memory.isOverdrawn()) { return true; }
+return openBytes > WINDOW_BYTES;
+}
+
+private @Nullable HomeCongestion congestionAt(QueuePort target) {
+if (!target.isHere()) { return target.congestion(); }
+Congestion here = broker.congestion();
+if (here.isAlarm()) { return new HomeCongestion(here.reason()); }
+return here == Congestion.BUSY ? HomeCongestion.BUSY : null;
+}
+
+/** A dead letter is safe, or given up. */
     void forget(QueueEntry entry) {
         taken.remove(entry);
     }

@@ -24,6 +24,7 @@ final class Departure {
     private static final long SETTLING_MILLIS = 2_000;
 
     private static final long RETRY_MILLIS = 500;
+private static final long CONGESTED_MILLIS = 20;
 
     /** Publishers do not wait longer for a node that is behind; some time later it is tried again. */
     private static final long LAST_STEP_MILLIS = 2_000;
@@ -59,6 +60,7 @@ final class Departure {
     private boolean isProposing;
 
     private boolean looksAgain;
+private boolean awaitsRoom;
 
     /** Since when publishers have waited, at most. */
     private long holdsSinceMillis;
@@ -133,7 +135,7 @@ final class Departure {
         step();
     }
 
-    /** It may have got messages from an earlier life of this node, whose positions are given here once more. */
+    /** An earlier life of this node may have passed on positions beyond this one's, from a former home whose clock was ahead. */
     private void askTarget() {
         if (isAsking) {
             return;
@@ -166,6 +168,7 @@ final class Departure {
     }
 
     private void send(long now) {
+if (target.congestion() != null) { awaitRoom(); return; }
         while (open < (isTrying ? 1 : WINDOW_MESSAGES) && openBytes < WINDOW_BYTES && !core.awaitsLoad(now)) {
             Transfer transfer = core.transfer(last, now);
             if (transfer == null) {
@@ -183,7 +186,10 @@ final class Departure {
         }
     }
 
-    private void onAnswer(Delivery delivery, PublishOutcome outcome) {
+    /** As a publisher does: the new home may have less memory, or a slower disk. */
+private void awaitRoom() { if (!awaitsRoom) { awaitsRoom = true; home.schedule(() -> { awaitsRoom = false; goOn.run(); }, CONGESTED_MILLIS); } }
+
+private void onAnswer(Delivery delivery, PublishOutcome outcome) {
         open--;
         openBytes -= delivery.message().footprint();
         if (outcome == PublishOutcome.ACCEPTED) {
@@ -210,7 +216,7 @@ final class Departure {
         if (!move.isLastStep()) {
             isClosed = false;
             holdsSinceMillis = now;
-            if (core.ready() <= REST_MESSAGES && core.readyBytes() <= REST_BYTES && now >= holdsAgainMillis) {
+            if (isEndNear() && now >= holdsAgainMillis) {
                 propose(Step.HOLD);
             }
         } else if (isEmpty() && haveAllLeft(move)) {
@@ -226,7 +232,9 @@ final class Departure {
         }
     }
 
-    private boolean isEmpty() {
+    private boolean isEndNear() { return core.ready() <= REST_MESSAGES && core.readyBytes() <= REST_BYTES && core.dead() == 0 && (core.ready() == 0 || !awaitsRoom); }
+
+private boolean isEmpty() {
         return core.ready() == 0 && core.unacknowledged() == 0 && core.dead() == 0;
     }
 

@@ -58,8 +58,11 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     /** Who subscribes where the queue was is sent away, and may come again until its node has heard of the move. */
     private static final long SEND_AWAY_MILLIS = 50;
 
-    /** When memory is short, it is tried again so much later. */
-    private static final long LOAD_AGAIN_MILLIS = 200;
+    /** What could not be loaded for lack of room is tried again so much later. */
+private static final long LOAD_AGAIN_MILLIS = 20;
+
+/** Each life of a member gives positions of its own, 2³⁰ for a second of it: a queue's new home drops a message whose position it has had. */
+private static final int POSITION_BITS_OF_LIFE = 30;
 
     private final Broker broker;
     private final QueueRecord queue;
@@ -117,7 +120,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         this.core = new MessageQueue(
                 queue.name(), queue.settings(), this, log, broker.catalogLoop().nowMillis()); // Whose turn it is.
         this.deliveries =
-                new DeadLetterDeliveries(broker.catalog(), broker.memory(), queue, home, this::onDeadLetterAnswered);
+                new DeadLetterDeliveries(broker, queue, home, this::onDeadLetterAnswered);
+if (broker.isClustered()) { core.publishFrom(broker.incarnation().number() << POSITION_BITS_OF_LIFE); }
         Recovered recovered = broker.store().recovered(id);
         if (recovered.last() >= 0 || core.nextDeadline() != NEVER) {
             home.submit(run, () -> core.recover(recovered)); // And sets the alarm, which nothing else may ever do.
@@ -328,7 +332,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     @Override
     public void deleted(Loop from) {
         from.send(home, run, () -> {
-            core.delete();
+            departure = null; core.delete();
             consumers.clear();
         });
     }
@@ -401,12 +405,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     private void onLoaded(Loaded loaded) {
-        core.loaded(loaded, home.nowMillis());
-        while (!gets.isEmpty() && !core.awaitsLoad(home.nowMillis())) {
-            answer(gets.remove());
-        }
-        settle();
-    }
+        core.loaded(loaded, home.nowMillis()); answerGets(); settle(); }
+
+private void answerGets() { while (!gets.isEmpty() && !core.awaitsLoad(home.nowMillis())) { answer(gets.remove()); } }
 
     /** What became of a dead letter. In a turn of its own: the queue may be at work. */
     private void onDeadLetterAnswered(QueueEntry entry, boolean safe) {
@@ -492,7 +493,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         long deadline = core.nextDeadline();
         if (deadline < alarmMillis) {
             alarmMillis = deadline;
-            home.schedule(() -> onAlarm(deadline), Math.max(0, deadline - home.nowMillis()));
+            long now = home.nowMillis();
+home.schedule(() -> onAlarm(deadline), deadline > now ? deadline - now : 0);
         }
     }
 
@@ -551,7 +553,12 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public boolean mayLoad() {
-        boolean may = !broker.memory().isOverdrawn();
+        return orLoadLater(!broker.memory().isOverdrawn()); }
+
+@Override
+public boolean takesDeadLetters() { return orLoadLater(!deliveries.areBehind(core.consumers() > 0 || !gets.isEmpty())); }
+
+private boolean orLoadLater(boolean may) {
         if (!may && !loadsLater) {
             loadsLater = true;
             home.schedule(this::onLoadAgain, LOAD_AGAIN_MILLIS);
@@ -560,8 +567,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     private void onLoadAgain() {
-        loadsLater = false;
-        core.tick(home.nowMillis());
+        loadsLater = false; core.tick(home.nowMillis()); answerGets();
         settle();
     }
 

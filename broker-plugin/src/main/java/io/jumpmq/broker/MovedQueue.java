@@ -163,8 +163,10 @@ final class MovedQueue implements QueuePort {
     @Override
     public boolean isThrottled() {
         Places now = places;
-        return now.isLastStep || now.last().isThrottled();
-    }
+        return now.isLastStep ? isHolding() : now.last().isThrottled(); }
+
+/** Not for all of the last step, which has no end while the old home is down: what is refused takes no room. */
+private boolean isHolding() { return waiting.stream().anyMatch(WaitingPublishes::isHolding); }
 
     @Override
     public boolean isHere() {
@@ -175,7 +177,7 @@ final class MovedQueue implements QueuePort {
     @Override
     public @Nullable HomeCongestion congestion() {
         Places now = places;
-        return now.isLastStep ? HomeCongestion.BUSY : now.last().congestion();
+        if (now.isLastStep) { return isHolding() ? HomeCongestion.BUSY : null; } return now.last().congestion();
     }
 
     // Messages out.
@@ -309,8 +311,7 @@ final class MovedQueue implements QueuePort {
     @Override
     public void deleted(Loop from) {
         ports.forEach(broker::close);
-        ports = Map.of();
-    }
+        ports = Map.of(); places = new Places(home(), null, false); waiting.forEach(WaitingPublishes::submitGoOn); }
 
     @Override
     public String toString() {

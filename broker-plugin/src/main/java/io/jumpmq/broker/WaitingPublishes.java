@@ -27,6 +27,7 @@ final class WaitingPublishes {
     private final Supplier<@Nullable QueuePort> target;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private boolean isGivenUp;
+private volatile boolean isHolding;
 
     /** @param target where it goes; null: it has to wait */
     WaitingPublishes(Loop loop, Supplier<@Nullable QueuePort> target) {
@@ -34,33 +35,35 @@ final class WaitingPublishes {
         this.target = target;
     }
 
-    /** Any thread: there may be a target. */
+    /** Whether something waits. Any thread. */
+boolean isHolding() { return isHolding; }
+
+/** Any thread: there may be a target. */
     void submitGoOn() {
-        loop.submit(unused -> goOn(), this);
+        loop.submit(unused -> goOn(target.get()), this);
     }
 
-    private void goOn() {
-        QueuePort to = target.get();
+    private void goOn(@Nullable QueuePort to) {
         if (to != null) {
             isGivenUp = false;
             while (!waiting.isEmpty()) {
-                waiting.remove().hand(loop, to);
+                take().hand(loop, to);
             }
         }
     }
 
     /** @param publication null: its publisher wants no answer */
     void publish(Message message, @Nullable Publication publication) {
-        goOn(); // What came before goes before.
-        Waiting next = new Waiting(message, publication, loop.nowMillis());
-        QueuePort to = target.get();
+        QueuePort to = target.get(); // Once: another thread changes it.
+goOn(to); // What came before goes before.
+Waiting next = new Waiting(message, publication, loop.nowMillis());
         if (to != null) {
             next.hand(loop, to);
         } else if (isGivenUp) {
             refuse(next);
         } else {
             waiting.add(next);
-            if (waiting.size() == 1) {
+            if (waiting.size() == 1) { isHolding = true;
                 loop.schedule(this::giveUp, PATIENCE_MILLIS);
             }
         }
@@ -78,11 +81,13 @@ final class WaitingPublishes {
         }
         isGivenUp = true;
         while (!waiting.isEmpty()) {
-            refuse(waiting.remove());
+            refuse(take());
         }
     }
 
-    private void refuse(Waiting next) {
+    private Waiting take() { isHolding = waiting.size() > 1; return waiting.remove(); }
+
+private void refuse(Waiting next) {
         if (next.publication != null) {
             next.publication.answer(loop, PublishOutcome.UNREACHABLE);
         }

@@ -40,7 +40,7 @@ public final class MessageQueue {
     private final ReadyMessages ready;
     private long nextPosition;
 
-    /** Positions from this one on were given since the start. */
+    /** What is published since the start has positions from this one on. */
     private long firstNewPosition;
 
     private final UnackedMessages unacked = new UnackedMessages();
@@ -48,7 +48,10 @@ public final class MessageQueue {
     /** Whether what counted as memory already can be paged out now: messages came back, or died and are kept. */
     private boolean mayPageOut;
 
-    private final Consumers consumers;
+    /** Whether something is wanted from the log for which there is no room before the next {@link #tick}. */
+private boolean isLoadPutOff;
+
+private final Consumers consumers;
 
     /** When {@code x-expires} has passed if nothing happens before. */
     private long unusedAtMillis;
@@ -94,8 +97,8 @@ public final class MessageQueue {
             PublishTicket.accept(ticket); // It was routed here before the queue went, and has gone with it.
             return;
         }
-        QueueEntry entry =
-                new QueueEntry(message, nextPosition, limits.expiry(message, nowMillis), priorityOf(message));
+        long position = Math.max(nextPosition, firstNewPosition);
+QueueEntry entry = new QueueEntry(message, position, limits.expiry(message, nowMillis), priorityOf(message));
         if (wouldOverflow(entry)) {
             refuse(entry, ticket);
             return;
@@ -324,7 +327,10 @@ public final class MessageQueue {
         return new Transfer(handedOut(entry, hold(entry, null)), entry.expiresAtMillis(), after);
     }
 
-    /** The position that the next message gets. A start may give those again that messages have had which are gone. */
+    /** What is published gets no lower position than this. To be called before anything is. */
+public void publishFrom(long position) { firstNewPosition = Math.max(firstNewPosition, position); }
+
+/** The position behind that of the last message; after a start, of the last that was left. */
     public long nextPosition() {
         return nextPosition;
     }
@@ -503,7 +509,7 @@ public final class MessageQueue {
     }
 
     /** Does what is due. To be called at {@link #nextDeadline}, or later. */
-    public void tick(long nowMillis) {
+    public void tick(long nowMillis) { if (isLoadPutOff) { isLoadPutOff = false; dropOverflow(); }
         dropExpired(nowMillis);
         if (unusedAtMillis <= nowMillis) {
             unusedAtMillis = NEVER;
@@ -517,7 +523,8 @@ public final class MessageQueue {
     /** When {@link #tick} has something to do; {@link Long#MAX_VALUE}: never. Any call may change it. */
     public long nextDeadline() {
         long ofQueue = Math.min(Math.min(unusedAtMillis, consumers.awaitedUntilMillis()), deadLetters.retryAtMillis());
-        return paging.isHeadComing() ? ofQueue : Math.min(ofQueue, ready.headExpiresAtMillis());
+        boolean waitsForHead = paging.isHeadComing() || ((isLoadPutOff || paging.isStopped()) && !ready.isHeadHere());
+return waitsForHead ? ofQueue : Math.min(ofQueue, ready.headExpiresAtMillis());
     }
 
     public String name() {
@@ -698,8 +705,8 @@ public final class MessageQueue {
     private void dropOverflow() {
         while (limits.requireDrop(ready.count(), ready.bytes())) {
             if (!ready.isHeadHere()) {
-                paging.load(); // Then it goes on.
-                return;
+                load(); // Then it goes on.
+return;
             }
             die(ready.take(), DeathReason.MAXLEN);
         }
@@ -713,9 +720,8 @@ public final class MessageQueue {
             head = ready.head();
         }
         if (head == null && ready.headExpiresAtMillis() <= nowMillis) {
-            paging.load(); // Then it goes on.
-        }
-    }
+            loadUnlessHoarded(); // Then it goes on.
+} }
 
     private int priorityOf(Message message) {
         int highest = settings.maxPriority();
@@ -748,7 +754,7 @@ public final class MessageQueue {
     public void recover(LogListener.Recovered recovered) {
         if (recovered.last() >= 0) {
             nextPosition = recovered.last() + 1;
-            firstNewPosition = nextPosition;
+            publishFrom(nextPosition);
             seen = Math.min(recovered.seen(), recovered.last());
         }
         if (recovered.count() > 0) {
@@ -807,19 +813,25 @@ public final class MessageQueue {
         if (ready.count() == 0 || ready.isHeadHere()) {
             return false;
         }
-        paging.load();
-        return !paging.isStopped();
+        load(); return !paging.isStopped();
     }
 
-    /** Loads on while there are consumers and little is left; not while memory is full of what they do not acknowledge. */
+    /** Loads on while there are consumers and little is left. */
     private void readAhead() {
         if (ready.pagedOutCount() > 0
                 && consumers.count() > 0
                 && (!ready.isHeadHere() || ready.frontBytes() < Paging.READ_AHEAD_BYTES / 2)
-                && (unacked.bytes() + storage.headerBytes() < Paging.READ_AHEAD_BYTES || output.mayLoad())) {
-            paging.load();
-        }
-    }
+                ) { loadUnlessHoarded(); } }
+
+/** Not while memory is full of what consumers do not acknowledge. */
+private void loadUnlessHoarded() {
+if (unacked.bytes() + storage.headerBytes() < Paging.READ_AHEAD_BYTES || output.mayLoad()) { load(); } else { isLoadPutOff = true; }
+}
+
+/** All that is loaded may die, and the log is read faster than dead letters are written. */
+private void load() {
+if (output.takesDeadLetters()) { paging.load(); } else { isLoadPutOff = true; }
+}
 
     /** What {@link MessageLog#load} was asked for. */
     public void loaded(LogListener.Loaded loaded, long nowMillis) {

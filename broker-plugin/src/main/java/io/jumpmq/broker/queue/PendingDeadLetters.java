@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Messages that died in a queue whose dead letters must not get lost. They wait here, the first death first, until their
  * dead letters are safe. Some are under way at a time; those that could not be delivered are tried again after a while,
- * before any other. However many wait, few of them need memory: the log has them all.
+ * and others pass them meanwhile. However many wait, few of them need memory: the log has them all.
  */
 final class PendingDeadLetters {
     /** As many as RabbitMQ has under way. */
@@ -84,7 +84,7 @@ final class PendingDeadLetters {
                 loads.accept(next, lastTicket);
                 continue;
             }
-            Dead next = again.isEmpty() ? waiting.poll() : again.remove();
+            Dead next = again.isEmpty() && coming.isEmpty() ? waiting.poll() : again.poll();
             if (next == null) {
                 return;
             }

@@ -25,6 +25,9 @@ public interface QueueOutput {
         return true;
     }
 
-    /** The queue should be deleted. Said once each time it falls out of use; it works on until it is deleted. */
+    /** Whether dead letters get away as fast as they come, so that more messages may be loaded. If not, as for {@link #mayLoad}. */
+default boolean takesDeadLetters() { return true; }
+
+/** The queue should be deleted. Said once each time it falls out of use; it works on until it is deleted. */
     void unused(UnusedReason reason);
 }
