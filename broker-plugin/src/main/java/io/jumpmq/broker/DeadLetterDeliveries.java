@@ -34,6 +34,7 @@ final class DeadLetterDeliveries {
     }
 
     private static final long WINDOW_BYTES = 4 << 20;
+private static final long MAX_AHEAD_BYTES = 512 << 10;
 
 private final Broker broker;
 private final Catalog catalog;
@@ -50,6 +51,9 @@ private long openBytes;
 
 /** A queue that was sent one while its node could take no more; transient ones are answered all the same. */
 private @Nullable QueuePort congested;
+
+/** What was sent to such queues. */
+private long aheadBytes;
 
 DeadLetterDeliveries(Broker broker, QueueRecord source, Loop home, Sender sender) {
         this.broker = broker; this.catalog = broker.catalog(); this.memory = broker.memory();
@@ -89,7 +93,7 @@ DeadLetterDeliveries(Broker broker, QueueRecord source, Loop home, Sender sender
     }
 
     private void sendTo(QueuePort target, Message message, Publication.Settlement settlement) {
-        if (congestionAt(target) != null) { congested = target; }
+        if (congestionAt(target) != null) { congested = target; aheadBytes += message.footprint(); }
 long bytes = (target.isHere() ? 1L : 2L) * message.footprint(); // A link has an encoded copy.
 hold(bytes);
 target.publish(home, new Publication(message, 0, 1, home, (publication, outcome) -> { hold(-bytes); settlement.settled(publication, outcome); }));
@@ -100,12 +104,11 @@ private void hold(long bytes) { openBytes += bytes; memory.add(bytes); }
 /**
  * Whether no more should come for now.
  *
- * @param isConsumed whether clients wait for the queue's messages: an alarm does not hold them up, for it may be they who end it
+ * @param isConsumed whether clients wait for the queue's messages: it may be they who end an alarm, so it holds them up only once memory is overdrawn
  */
 boolean areBehind(boolean isConsumed) {
 HomeCongestion there = congested == null ? null : congestionAt(congested);
-if (there == null) { congested = null; }
-else if (!isConsumed || there.alarm().isEmpty() || memory.isOverdrawn()) { return true; }
+if (there == null) { congested = null; aheadBytes = 0; } else if (aheadBytes > MAX_AHEAD_BYTES && (!isConsumed || there.alarm().isEmpty() || memory.isOverdrawn())) { return true; }
 return openBytes > WINDOW_BYTES;
 }
 

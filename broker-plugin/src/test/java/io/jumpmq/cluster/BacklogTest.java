@@ -1,0 +1,219 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.value.MessageProperties;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.MemoryBudget;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueMove;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A queue with many times its node's memory, which moves, expires or is hoarded while something else goes wrong. */
+class BacklogTest {
+    private static final long SEED = 20_261_225;
+    private static final int CHANNEL = 1;
+    private static final int MESSAGES = 200;
+    private static final String BODY = "x".repeat(100_000);
+    private static final int TTL_MILLIS = 30_000;
+    private static final int PATIENCE_MILLIS = 60_000;
+
+    private final ClusterOfBrokers cluster = new ClusterOfBrokers(new SplittableRandom(SEED), Flaw.none());
+    private final ClusteredNode home;
+    private final ClusteredNode other;
+    private final ClusteredNode third;
+    private final List<Method> heard = new ArrayList<>();
+    private int clients;
+
+    BacklogTest() throws IOException {
+        home = cluster.addThree();
+        other = cluster.nodes().get(1);
+        third = cluster.nodes().get(2);
+    }
+
+    @Test
+    void whatIsConfirmedBetweenTwoStartsOfTheOldHomeArrives() throws IOException {
+        declare(home, "q", Map.of());
+        publish(10);
+SimulatedClient publisher = connect(home);
+for (int i = 0; i < MESSAGES; i++) { publisher.publish(CHANNEL, "", "q", MessageProperties.NONE, BODY); // None of these is left after a start.
+}
+cluster.run(1_000);
+move();
+cluster.await("the persistent ones", PATIENCE_MILLIS, () -> queue(other, "q").move() != null && queue(other, "q").port().home().figures().ready() > 40);
+other.crash();
+cluster.run(2_000);
+
+restart(home); publish(5);
+        restart(home);
+        restart(other);
+
+        awaitEndOfMove();
+        assertThat(figures(other, "q").ready()).isEqualTo(15);
+    }
+
+    @Test
+    void aMoveWaitsWhileItsNewHomeHasAnAlarm() {
+        declare(home, "q", Map.of());
+        publish(MESSAGES);
+        memory(other).limit(0);
+
+        move();
+        cluster.run(10_000);
+        assertThat(queue(other, "q").port().home().figures().ready()).isLessThan(MESSAGES / 4);
+
+        memory(other).limit(memory(home).limitBytes());
+        awaitEndOfMove();
+        assertThat(figures(other, "q").ready()).isEqualTo(MESSAGES);
+    }
+
+    @ParameterizedTest(name = "deleted: {0}")
+    @ValueSource(booleans = {false, true})
+    void aLastStepWithoutAnEndHoldsNoPublisherForEver(boolean isDeleted) {
+        declare(home, "q", Map.of());
+        SimulatedClient publisher = connect(other);
+        moveUntilLastStep();
+        for (int i = 0; i < 3; i++) {
+            publisher.publish(CHANNEL, "", "q", SimulatedClient.PERSISTENT, BODY);
+        }
+        cluster.run(20);
+        assertThat(publisher.mustWait()).isTrue();
+
+        if (isDeleted) {
+            connect(home).send(CHANNEL, new Method.QueueDelete("q", false, false, false));
+        } else {
+            home.crash();
+        }
+
+        cluster.await("it is read again", isDeleted ? 1_000 : 6_000, () -> !publisher.mustWait());
+    }
+
+    @ParameterizedTest(name = "on the same node: {0}")
+    @ValueSource(booleans = {false, true})
+    void whatExpiresStaysOnDiskWhileItsDeadLettersHaveNoRoom(boolean isLocal) {
+        ClusteredNode target = isLocal ? home : other;
+        fillToExpireInto(target);
+        memory(target).limit(0);
+
+        cluster.run(TTL_MILLIS + 5_000);
+        assertThat(figures(home, "q").ready()).isGreaterThan(MESSAGES / 2);
+
+        memory(target).limit(memory(third).limitBytes());
+        cluster.await("all dead letters", PATIENCE_MILLIS, () -> figures(target, "dead").ready() == MESSAGES);
+    }
+
+    @Test
+    void whatExpiresIsNotLoadedFasterThanItIsSentOn() {
+        fillToExpireInto(other);
+
+        cluster.await("all dead letters", PATIENCE_MILLIS, () -> {
+            assertThat(memory(home).heldBytes()).isLessThan(8 << 20);
+            return figures(other, "dead").ready() == MESSAGES;
+        });
+    }
+
+    @Test
+    void messagesStillExpireWhenAllThatWasLoadedHasBeenFetched() throws IOException {
+        declare(home, "q", Map.of("x-message-ttl", TTL_MILLIS));
+        publish(5);
+        restart(home);
+
+        connect(home).send(CHANNEL, new Method.BasicGet("q", true));
+
+        cluster.await("the others expire", PATIENCE_MILLIS, () -> figures(home, "q").ready() == 0);
+    }
+
+    @Test
+    void aConsumerThatNeverAcknowledgesDoesNotGetMoreThanMemoryHolds() {
+        declare(home, "q", Map.of());
+        publish(MESSAGES);
+
+        connect(home).send(CHANNEL, new Method.BasicConsume("q", "c", false, false, false, false, FieldTable.EMPTY));
+        cluster.run(5_000);
+
+        assertThat(figures(home, "q").unacknowledged()).isBetween(1, MESSAGES / 4);
+    }
+
+    private void fillToExpireInto(ClusteredNode target) {
+        declare(target, "dead", Map.of());
+        declare(home, "q", Map.of("x-message-ttl", TTL_MILLIS, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
+        publish(MESSAGES);
+    }
+
+    private SimulatedClient connect(ClusteredNode node) {
+        SimulatedClient client = new SimulatedClient(node.broker(), ++clients, node.broker().loops().get(0), (channel, method, content) -> heard.add(method));
+        client.send(CHANNEL, new Method.ChannelOpen());
+        client.send(CHANNEL, new Method.ConfirmSelect(false));
+        return client;
+    }
+
+    private void declare(ClusteredNode node, String name, Map<String, Object> arguments) {
+        connect(node).send(CHANNEL, new Method.QueueDeclare(name, false, true, false, false, false, FieldTable.of(arguments)));
+        cluster.run(1_000);
+    }
+
+    private void publish(int count) {
+        heard.clear();
+        SimulatedClient publisher = connect(home);
+        for (int i = 0; i < count; i++) {
+            publisher.publish(CHANNEL, "", "q", SimulatedClient.PERSISTENT, BODY);
+        }
+        cluster.await("all confirms", PATIENCE_MILLIS, () -> {
+            publisher.listen();
+            return heard.stream().anyMatch(method -> method instanceof Method.BasicAck ack && ack.deliveryTag() == count);
+        });
+    }
+
+    private void move() {
+        home.owes(home.broker().broker().administer(List.of(new Command.MoveQueue("/", "q", other.id()))));
+    }
+
+    /** It stays there for two seconds, for the third node has a lane to the old home and does not answer. */
+    private void moveUntilLastStep() {
+        connect(third).send(CHANNEL, new Method.QueueDeclare("q", true, true, false, false, false, FieldTable.EMPTY));
+        cluster.run(200);
+        cluster.network().cut(third.place(), home.place());
+        cluster.network().cut(third.place(), other.place());
+        move();
+        cluster.await("the last step", PATIENCE_MILLIS, () -> isLastStep(other));
+    }
+
+    private void awaitEndOfMove() {
+        cluster.await("the end of the move", PATIENCE_MILLIS, () -> queue(other, "q").move() == null);
+    }
+
+    private void restart(ClusteredNode node) throws IOException {
+        node.crash();
+        node.start(null);
+        cluster.await("a start", PATIENCE_MILLIS, node::hasBegun);
+    }
+
+    private static boolean isLastStep(ClusteredNode node) {
+        QueueMove move = queue(node, "q").move();
+        return move != null && move.isLastStep();
+    }
+
+    private static QueueRecord queue(ClusteredNode node, String name) {
+        return Objects.requireNonNull(node.broker().vhost().queue(name));
+    }
+
+    private static QueueFigures figures(ClusteredNode node, String name) {
+        return queue(node, name).port().figures();
+    }
+
+    private static MemoryBudget memory(ClusteredNode node) {
+        return node.broker().broker().memory();
+    }
+}
