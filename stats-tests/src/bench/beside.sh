@@ -3,14 +3,15 @@
 # end, a table of medians, with the least and the most. For Linux.
 #
 #   beside.sh speed [ROUNDS]     about 3 minutes a round
-#   beside.sh memory [ROUNDS]    about 7
+#   beside.sh memory [ROUNDS]    about 4
+#   beside.sh idle [ROUNDS]      about 5
 case ${1:-} in
-    speed | memory) ;;
-    *) echo "usage: $0 speed|memory [ROUNDS]" >&2 && exit 2 ;;
+    speed | memory | idle) ;;
+    *) echo "usage: $0 speed|memory|idle [ROUNDS]" >&2 && exit 2 ;;
 esac
 . "$(dirname "$0")/brokers.sh"
 set -o pipefail
-ulimit -n 8192
+ulimit -n 16384
 seconds=5
 persistent=(-f persistent --durable)
 
@@ -72,20 +73,24 @@ connect() {
     for _ in start tune open-ok channel.open-ok; do LC_ALL=C read -r -d $'\xce' -u "$socket"; done
 }
 
-idle_connections() (
-    for which in first next; do
+# A subshell, with which its connections end.
+idle() (
+    sleep 22
+    note "at rest, MB" $(($(resident) / 1024))
+    for count in 2000 8000; do
         before=$(resident)
-        for _ in $(seq 2000); do connect; done
+        for _ in $(seq $count); do connect; done
         sleep 25
-        note "the $which 2,000 idle connections, kB each" "$(awk "BEGIN { print ($(resident) - $before) / 2000 }")"
+        note "$count idle connections more, kB each" "$(awk "BEGIN { print ($(resident) - $before) / $count }")"
     done
+    load -a -r 5000 -z 2
+    before=$(cpu $alone)
+    load -a -r 1000 -z 15
+    note "1,000/s beside them: CPU, ms a second" $((($(cpu $alone) - before) / 15))
+    for part in p99 max; do note "1,000/s beside them: $part, µs" "$(result latency_us $part)"; done
 )
 
 memory() {
-    sleep 22
-    note "at rest, MB" $(($(resident) / 1024))
-    idle_connections
-    start_afresh
     ring "${persistent[@]}" -c 1000 -q 500 -z $seconds
     ring --durable -a -z $seconds
     note "ring at full rate, at most, MB" $(($(resident VmHWM) / 1024))

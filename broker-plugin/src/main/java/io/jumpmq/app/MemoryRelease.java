@@ -101,15 +101,15 @@ final class MemoryRelease {
         String min = options.getVMOption(MIN_FREE).getValue();
         String max = options.getVMOption(MAX_FREE).getValue();
         keepFree(options, FREE_PERCENT_AT_REST, FREE_PERCENT_AT_REST);
-System.gc();
-keepFree(options, min, max);
-}
+        System.gc();
+        keepFree(options, min, max);
+    }
 
-private static void keepFree(HotSpotDiagnosticMXBean options, String minPercent, String maxPercent) {
-options.setVMOption(MIN_FREE, "0"); // Java lets it be above the other at no time.
-options.setVMOption(MAX_FREE, maxPercent);
-options.setVMOption(MIN_FREE, minPercent);
-}
+    private static void keepFree(HotSpotDiagnosticMXBean options, String minPercent, String maxPercent) {
+        options.setVMOption(MIN_FREE, "0"); // Java lets it be above the other at no time.
+        options.setVMOption(MAX_FREE, maxPercent);
+        options.setVMOption(MIN_FREE, minPercent);
+    }
 
     private static void trimNativeHeap() {
         try {

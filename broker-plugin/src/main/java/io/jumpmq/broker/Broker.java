@@ -17,6 +17,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.QueueFigures;
@@ -384,6 +385,18 @@ public final class Broker implements CatalogObserver {
         return Congestion.NONE;
     }
 
+    /** Why a queue's node, this one or another, can take no more; null: it can. Any thread. */
+    @Nullable HomeCongestion congestionAt(QueuePort queue) {
+        if (!queue.isHere()) {
+            return queue.congestion();
+        }
+        Congestion here = congestion();
+        if (here.isAlarm()) {
+            return new HomeCongestion(here.reason());
+        }
+        return here == Congestion.BUSY ? HomeCongestion.BUSY : null;
+    }
+
     /** All that publishers have to wait for longer for; empty: they need not. Any thread. */
     public Set<Congestion> alarms() {
         Set<Congestion> alarms = EnumSet.noneOf(Congestion.class);
@@ -571,9 +584,9 @@ public final class Broker implements CatalogObserver {
         listeners.forEach(listener -> listener.userDeleted(user));
     }
 
-    /** @param then run on {@code from} when it is gone */
-    void deleteUnused(Loop from, QueueRecord queue, Runnable then) {
+    /** @param then told on {@code from} whether it is gone */
+    void deleteUnused(Loop from, QueueRecord queue, Receiver<Boolean> then) {
         Command delete = new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
-        submit(from, delete, "", false, outcome -> then.run());
+        submit(from, delete, "", false, outcome -> then.receive(outcome.failure() == null));
     }
 }

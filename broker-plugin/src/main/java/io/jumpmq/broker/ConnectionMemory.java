@@ -106,10 +106,17 @@ public final class ConnectionMemory {
                 heldBytes.addAndGet(change);
                 all.add(change);
             }
-            if (!isLarge()) { stopLeading(); } }
+            if (!isLarge()) {
+                stopLeading();
+            }
+        }
 
-/** Looks first: even an exchange that fails takes the cache line from all other cores. */
-private void stopLeading() { if (leader.get() == this) { leader.set(null); } }
+        /** Looks first: even an exchange that fails takes the cache line from all other cores. */
+        private void stopLeading() {
+            if (leader.get() == this) {
+                leader.set(null);
+            }
+        }
 
         /** Whether it may take so much more now. If not it is to ask again soon: it has to wait for others. */
         public boolean mayTake(long more) {
@@ -148,7 +155,8 @@ private void stopLeading() { if (leader.get() == this) { leader.set(null); } }
 
         /** The connection waits for something else than others' memory, such as the alarm: it neither leads nor stalls. */
         public void excuse() {
-            waited = true; stopLeading();
+            waited = true;
+            stopLeading();
         }
     }
 }

@@ -1,7 +1,5 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.queue.HomeCongestion;
-import org.jspecify.annotations.Nullable;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -9,6 +7,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.DeadLetter;
+import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueEntry;
@@ -18,6 +17,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Dead letters on their way from one queue to others. Each queue answers for itself, so that a dead letter that has to be
@@ -34,10 +34,10 @@ final class DeadLetterDeliveries {
     }
 
     private static final long WINDOW_BYTES = 4 << 20;
-private static final long MAX_AHEAD_BYTES = 512 << 10;
+    private static final long MAX_AHEAD_BYTES = 512 << 10;
 
-private final Broker broker;
-private final Catalog catalog;
+    private final Broker broker;
+    private final Catalog catalog;
     private final MemoryBudget memory;
     private final QueueRecord source;
     private final Loop home;
@@ -47,16 +47,18 @@ private final Catalog catalog;
     private final Map<QueueEntry, Set<QueuePort>> taken = new WeakHashMap<>();
 
     /** What those take that have no answer yet. */
-private long openBytes;
+    private long openBytes;
 
-/** A queue that was sent one while its node could take no more; transient ones are answered all the same. */
-private @Nullable QueuePort congested;
+    /** A queue that was sent one while its node could take no more; transient ones are answered all the same. */
+    private @Nullable QueuePort congested;
 
-/** What was sent to such queues. */
-private long aheadBytes;
+    /** What was sent to such queues. */
+    private long aheadBytes;
 
-DeadLetterDeliveries(Broker broker, QueueRecord source, Loop home, Sender sender) {
-        this.broker = broker; this.catalog = broker.catalog(); this.memory = broker.memory();
+    DeadLetterDeliveries(Broker broker, QueueRecord source, Loop home, Sender sender) {
+        this.broker = broker;
+        this.catalog = broker.catalog();
+        this.memory = broker.memory();
         this.source = source;
         this.home = home;
         this.sender = sender;
@@ -93,33 +95,40 @@ DeadLetterDeliveries(Broker broker, QueueRecord source, Loop home, Sender sender
     }
 
     private void sendTo(QueuePort target, Message message, Publication.Settlement settlement) {
-        if (congestionAt(target) != null) { congested = target; aheadBytes += message.footprint(); }
-long bytes = (target.isHere() ? 1L : 2L) * message.footprint(); // A link has an encoded copy.
-hold(bytes);
-target.publish(home, new Publication(message, 0, 1, home, (publication, outcome) -> { hold(-bytes); settlement.settled(publication, outcome); }));
-}
+        if (broker.congestionAt(target) != null) {
+            congested = target;
+            aheadBytes += message.footprint();
+        }
+        long bytes = (target.isHere() ? 1L : 2L) * message.footprint(); // A link has an encoded copy.
+        hold(bytes);
+        target.publish(home, new Publication(message, 0, 1, home, (publication, outcome) -> {
+            hold(-bytes);
+            settlement.settled(publication, outcome);
+        }));
+    }
 
-private void hold(long bytes) { openBytes += bytes; memory.add(bytes); }
+    private void hold(long bytes) {
+        openBytes += bytes;
+        memory.add(bytes);
+    }
 
-/**
- * Whether no more should come for now.
- *
- * @param isConsumed whether clients wait for the queue's messages: it may be they who end an alarm, so it holds them up only once memory is overdrawn
- */
-boolean areBehind(boolean isConsumed) {
-HomeCongestion there = congested == null ? null : congestionAt(congested);
-if (there == null) { congested = null; aheadBytes = 0; } else if (aheadBytes > MAX_AHEAD_BYTES && (!isConsumed || there.alarm().isEmpty() || memory.isOverdrawn())) { return true; }
-return openBytes > WINDOW_BYTES;
-}
+    /**
+     * Whether no more should come for now.
+     *
+     * @param isConsumed whether clients wait for the queue's messages: it may be they who end an alarm, so it holds them up only once memory is overdrawn
+     */
+    boolean areBehind(boolean isConsumed) {
+        HomeCongestion there = congested == null ? null : broker.congestionAt(congested);
+        if (there == null) {
+            congested = null;
+            aheadBytes = 0;
+        } else if (aheadBytes > MAX_AHEAD_BYTES && (!isConsumed || there.alarm().isEmpty() || memory.isOverdrawn())) {
+            return true;
+        }
+        return openBytes > WINDOW_BYTES;
+    }
 
-private @Nullable HomeCongestion congestionAt(QueuePort target) {
-if (!target.isHere()) { return target.congestion(); }
-Congestion here = broker.congestion();
-if (here.isAlarm()) { return new HomeCongestion(here.reason()); }
-return here == Congestion.BUSY ? HomeCongestion.BUSY : null;
-}
-
-/** A dead letter is safe, or given up. */
+    /** A dead letter is safe, or given up. */
     void forget(QueueEntry entry) {
         taken.remove(entry);
     }

@@ -24,7 +24,7 @@ final class Departure {
     private static final long SETTLING_MILLIS = 2_000;
 
     private static final long RETRY_MILLIS = 500;
-private static final long CONGESTED_MILLIS = 20;
+    private static final long CONGESTED_MILLIS = 20;
 
     /** Publishers do not wait longer for a node that is behind; some time later it is tried again. */
     private static final long LAST_STEP_MILLIS = 2_000;
@@ -60,7 +60,7 @@ private static final long CONGESTED_MILLIS = 20;
     private boolean isProposing;
 
     private boolean looksAgain;
-private boolean awaitsRoom;
+    private boolean awaitsRoom;
 
     /** Since when publishers have waited, at most. */
     private long holdsSinceMillis;
@@ -168,7 +168,10 @@ private boolean awaitsRoom;
     }
 
     private void send(long now) {
-if (target.congestion() != null) { awaitRoom(); return; }
+        if (target.congestion() != null) {
+            awaitRoom();
+            return;
+        }
         while (open < (isTrying ? 1 : WINDOW_MESSAGES) && openBytes < WINDOW_BYTES && !core.awaitsLoad(now)) {
             Transfer transfer = core.transfer(last, now);
             if (transfer == null) {
@@ -187,9 +190,19 @@ if (target.congestion() != null) { awaitRoom(); return; }
     }
 
     /** As a publisher does: the new home may have less memory, or a slower disk. */
-private void awaitRoom() { if (!awaitsRoom) { awaitsRoom = true; home.schedule(() -> { awaitsRoom = false; goOn.run(); }, CONGESTED_MILLIS); } }
+    private void awaitRoom() {
+        if (!awaitsRoom) {
+            awaitsRoom = true;
+            home.schedule(
+                    () -> {
+                        awaitsRoom = false;
+                        goOn.run();
+                    },
+                    CONGESTED_MILLIS);
+        }
+    }
 
-private void onAnswer(Delivery delivery, PublishOutcome outcome) {
+    private void onAnswer(Delivery delivery, PublishOutcome outcome) {
         open--;
         openBytes -= delivery.message().footprint();
         if (outcome == PublishOutcome.ACCEPTED) {
@@ -232,9 +245,14 @@ private void onAnswer(Delivery delivery, PublishOutcome outcome) {
         }
     }
 
-    private boolean isEndNear() { return core.ready() <= REST_MESSAGES && core.readyBytes() <= REST_BYTES && core.dead() == 0 && (core.ready() == 0 || !awaitsRoom); }
+    private boolean isEndNear() {
+        return core.ready() <= REST_MESSAGES
+                && core.readyBytes() <= REST_BYTES
+                && core.dead() == 0
+                && (core.ready() == 0 || !awaitsRoom);
+    }
 
-private boolean isEmpty() {
+    private boolean isEmpty() {
         return core.ready() == 0 && core.unacknowledged() == 0 && core.dead() == 0;
     }
 

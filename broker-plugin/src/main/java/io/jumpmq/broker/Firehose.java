@@ -7,9 +7,11 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +82,7 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
         return map;
     }
 
-    /** What is said of the firehose itself is not told again. */
+    /** What is said of the firehose itself is not told again; nor anything to a node that can take no more, for nobody would wait for it. */
     private void tell(String key, Message about, Map<String, @Nullable Object> headers) {
         ExchangeRecord exchange = vhost.exchange(EXCHANGE);
         if (exchange == null || about.exchange().equals(EXCHANGE)) {
@@ -93,6 +95,10 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
                         MessageProperties.ofHeaders(FieldTable.of(headers)),
                         about.payload());
         Publisher publisher = new Publisher(broker.catalog(), vhost, from);
-        publisher.send(copy, publisher.routeOrDrop(exchange, copy));
+        publisher.send(
+                copy,
+                Arrays.stream(publisher.routeOrDrop(exchange, copy))
+                        .filter(queue -> broker.congestionAt(queue) == null)
+                        .toArray(QueuePort[]::new));
     }
 }

@@ -59,10 +59,13 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     private static final long SEND_AWAY_MILLIS = 50;
 
     /** What could not be loaded for lack of room is tried again so much later. */
-private static final long LOAD_AGAIN_MILLIS = 20;
+    private static final long LOAD_AGAIN_MILLIS = 20;
 
-/** Each life of a member gives positions of its own, 2³⁰ for a second of it: a queue's new home drops a message whose position it has had. */
-private static final int POSITION_BITS_OF_LIFE = 30;
+    /** The catalog takes no deletion without a majority. */
+    private static final long DELETE_AGAIN_MILLIS = 5_000;
+
+    /** Each life of a member gives positions of its own, 2³⁰ for a second of it: a queue's new home drops a message whose position it has had. */
+    private static final int POSITION_BITS_OF_LIFE = 30;
 
     private final Broker broker;
     private final QueueRecord queue;
@@ -85,6 +88,7 @@ private static final int POSITION_BITS_OF_LIFE = 30;
     private long throttleBytes;
 
     private boolean loadsLater;
+    private boolean deletesLater;
     private volatile boolean throttled;
 
     private final Receiver<Message> publish = this::onPublish;
@@ -119,9 +123,10 @@ private static final int POSITION_BITS_OF_LIFE = 30;
         this.log = new WriteBehindLog(broker.store().open(id, home, this), broker.writeBehind(home));
         this.core = new MessageQueue(
                 queue.name(), queue.settings(), this, log, broker.catalogLoop().nowMillis()); // Whose turn it is.
-        this.deliveries =
-                new DeadLetterDeliveries(broker, queue, home, this::onDeadLetterAnswered);
-if (broker.isClustered()) { core.publishFrom(broker.incarnation().number() << POSITION_BITS_OF_LIFE); }
+        this.deliveries = new DeadLetterDeliveries(broker, queue, home, this::onDeadLetterAnswered);
+        if (broker.isClustered()) {
+            core.publishFrom(broker.incarnation().number() << POSITION_BITS_OF_LIFE);
+        }
         Recovered recovered = broker.store().recovered(id);
         if (recovered.last() >= 0 || core.nextDeadline() != NEVER) {
             home.submit(run, () -> core.recover(recovered)); // And sets the alarm, which nothing else may ever do.
@@ -332,7 +337,8 @@ if (broker.isClustered()) { core.publishFrom(broker.incarnation().number() << PO
     @Override
     public void deleted(Loop from) {
         from.send(home, run, () -> {
-            departure = null; core.delete();
+            departure = null;
+            core.delete();
             consumers.clear();
         });
     }
@@ -376,12 +382,17 @@ if (broker.isClustered()) { core.publishFrom(broker.incarnation().number() << PO
     private void onGet(Get asked) {
         if (departure != null) {
             answerEmpty(asked);
-        } else if (!gets.isEmpty() || core.awaitsLoad(home.nowMillis())) {
+        } else if (!gets.isEmpty() || awaitsLoad(asked)) {
             gets.add(asked);
         } else {
             answer(asked);
         }
         settle();
+    }
+
+    /** Who has to acknowledge before more can be loaded gets nothing: a connection that waits for an answer cannot. */
+    private boolean awaitsLoad(Get asked) {
+        return (asked.noAck || !core.isHoarded()) && core.awaitsLoad(home.nowMillis());
     }
 
     private void answerEmpty(Get asked) {
@@ -405,9 +416,16 @@ if (broker.isClustered()) { core.publishFrom(broker.incarnation().number() << PO
     }
 
     private void onLoaded(Loaded loaded) {
-        core.loaded(loaded, home.nowMillis()); answerGets(); settle(); }
+        core.loaded(loaded, home.nowMillis());
+        answerGets();
+        settle();
+    }
 
-private void answerGets() { while (!gets.isEmpty() && !core.awaitsLoad(home.nowMillis())) { answer(gets.remove()); } }
+    private void answerGets() {
+        while (!gets.isEmpty() && !awaitsLoad(gets.element())) {
+            answer(gets.remove());
+        }
+    }
 
     /** What became of a dead letter. In a turn of its own: the queue may be at work. */
     private void onDeadLetterAnswered(QueueEntry entry, boolean safe) {
@@ -494,7 +512,7 @@ private void answerGets() { while (!gets.isEmpty() && !core.awaitsLoad(home.nowM
         if (deadline < alarmMillis) {
             alarmMillis = deadline;
             long now = home.nowMillis();
-home.schedule(() -> onAlarm(deadline), deadline > now ? deadline - now : 0);
+            home.schedule(() -> onAlarm(deadline), deadline > now ? deadline - now : 0);
         }
     }
 
@@ -534,7 +552,10 @@ home.schedule(() -> onAlarm(deadline), deadline > now ? deadline - now : 0);
         if (isMore || core.heldBytes() > keep) {
             core.pageOut(keep);
         }
-        long held = (long) core.heldMessages() * Message.OVERHEAD_BYTES + core.heldBytes() + core.heldHeaderBytes();
+        long held = (long) core.heldMessages() * Message.OVERHEAD_BYTES
+                + core.heldBytes()
+                + core.heldHeaderBytes()
+                + core.pagedOutFootprint();
         long change = held - toldBytes;
         if (change >= MEMORY_STEP_BYTES || change <= -MEMORY_STEP_BYTES || (held == 0 && change != 0)) {
             toldBytes = held;
@@ -553,12 +574,20 @@ home.schedule(() -> onAlarm(deadline), deadline > now ? deadline - now : 0);
 
     @Override
     public boolean mayLoad() {
-        return orLoadLater(!broker.memory().isOverdrawn()); }
+        return orLoadLater(!broker.memory().isOverdrawn());
+    }
 
-@Override
-public boolean takesDeadLetters() { return orLoadLater(!deliveries.areBehind(core.consumers() > 0 || !gets.isEmpty())); }
+    @Override
+    public boolean takesDeadLetters() {
+        return orLoadLater(!deliveries.areBehind(core.consumers() > 0 || !gets.isEmpty()));
+    }
 
-private boolean orLoadLater(boolean may) {
+    @Override
+    public long keepBytes() {
+        return broker.memory().keepBytes();
+    }
+
+    private boolean orLoadLater(boolean may) {
         if (!may && !loadsLater) {
             loadsLater = true;
             home.schedule(this::onLoadAgain, LOAD_AGAIN_MILLIS);
@@ -567,7 +596,9 @@ private boolean orLoadLater(boolean may) {
     }
 
     private void onLoadAgain() {
-        loadsLater = false; core.tick(home.nowMillis()); answerGets();
+        loadsLater = false;
+        core.tick(home.nowMillis());
+        answerGets();
         settle();
     }
 
@@ -598,7 +629,22 @@ private boolean orLoadLater(boolean may) {
     public void unused(UnusedReason reason) {
         Runnable tell = whenDeleted;
         whenDeleted = null;
-        broker.deleteUnused(home, queue, tell == null ? () -> {} : tell);
+        broker.deleteUnused(home, queue, isDeleted -> {
+            if (tell != null) {
+                tell.run();
+            }
+            if (!isDeleted && !deletesLater) {
+                deletesLater = true;
+                home.schedule(() -> onRun(() -> deleteIfStillUnused(reason)), DELETE_AGAIN_MILLIS);
+            }
+        });
+    }
+
+    private void deleteIfStillUnused(UnusedReason reason) {
+        deletesLater = false;
+        if (core.isUnused(reason)) {
+            unused(reason);
+        }
     }
 
     @Override

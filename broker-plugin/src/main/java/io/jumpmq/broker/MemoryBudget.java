@@ -67,17 +67,17 @@ public final class MemoryBudget {
         long held = heldBytes.addAndGet(bytes);
         boolean before = spent;
         long limit = limitBytes;
-        if (held > limit || limit == 0) {
-            spent = true;
-        } else if (held < limit - limit / 10) {
-            spent = false;
-        }
+        boolean now = held > limit || limit == 0 || (before && held >= limit - limit / 10);
         long keep = held > atHandBytes() ? Math.min(SOME_BYTES, limit / 8) : atHandBytes() / 2;
         if (keep != keepBytes) {
             keepBytes = keep;
         }
-        if (spent && !before) {
-            onSpent.run();
+        if (now != before) {
+            spent = now;
+            if (now) {
+                onSpent.run();
+            }
+            add(0); // Another thread may have added meanwhile, and seen nothing to change.
         }
     }
 

@@ -163,10 +163,13 @@ final class MovedQueue implements QueuePort {
     @Override
     public boolean isThrottled() {
         Places now = places;
-        return now.isLastStep ? isHolding() : now.last().isThrottled(); }
+        return now.isLastStep ? isHolding() : now.last().isThrottled();
+    }
 
-/** Not for all of the last step, which has no end while the old home is down: what is refused takes no room. */
-private boolean isHolding() { return waiting.stream().anyMatch(WaitingPublishes::isHolding); }
+    /** Not for all of the last step, which has no end while the old home is down: what is refused takes no room. */
+    private boolean isHolding() {
+        return waiting.stream().anyMatch(WaitingPublishes::isHolding);
+    }
 
     @Override
     public boolean isHere() {
@@ -177,7 +180,10 @@ private boolean isHolding() { return waiting.stream().anyMatch(WaitingPublishes:
     @Override
     public @Nullable HomeCongestion congestion() {
         Places now = places;
-        if (now.isLastStep) { return isHolding() ? HomeCongestion.BUSY : null; } return now.last().congestion();
+        if (now.isLastStep) {
+            return isHolding() ? HomeCongestion.BUSY : null;
+        }
+        return now.last().congestion();
     }
 
     // Messages out.
@@ -311,7 +317,10 @@ private boolean isHolding() { return waiting.stream().anyMatch(WaitingPublishes:
     @Override
     public void deleted(Loop from) {
         ports.forEach(broker::close);
-        ports = Map.of(); places = new Places(home(), null, false); waiting.forEach(WaitingPublishes::submitGoOn); }
+        ports = Map.of();
+        places = new Places(home(), null, false);
+        waiting.forEach(WaitingPublishes::submitGoOn);
+    }
 
     @Override
     public String toString() {

@@ -189,51 +189,68 @@ public final class OperatorChannel {
         return new Firehose(broker, home, vhost, NAME, 1, user);
     }
 
-    /** Fetches up to {@code count} messages for a user, and settles them once the last is there. */
+    /** Fetches up to {@code count} messages for a user, which are known to be few and small, and settles them. */
     public CompletableFuture<List<Got>> get(
             VirtualHost vhost, QueueRecord queue, int count, Settlement how, String user) {
-        CompletableFuture<List<Got>> done = new CompletableFuture<>();
-        onHome(done, () -> get(new Source(queue), count, how, new ArrayList<>(), new ArrayList<>(), done));
-        return vhost.isTraced() ? done.whenComplete((got, failure) -> trace(firehose(vhost, user), queue, got)) : done;
+        return hold(vhost, queue, count, Long.MAX_VALUE, user)
+                .thenCompose(held -> held.settle(how).thenApply(done -> held.messages()));
     }
 
-    private void trace(Firehose firehose, QueueRecord queue, @Nullable List<Got> got) {
-        if (got != null) {
-            home.submit(
-                    (List<Got> all) -> all.forEach(one -> firehose.delivered(queue, one.message(), one.redelivered())),
-                    got);
-        }
+    /** Fetches up to {@code count} messages for a user, and no more once they take {@code maxBytes}. They are to be settled. */
+    public CompletableFuture<Held> hold(VirtualHost vhost, QueueRecord queue, int count, long maxBytes, String user) {
+        CompletableFuture<Held> done = new CompletableFuture<>();
+        onHome(done, () -> new Held(new Source(queue), firehose(vhost, user)).fetchMore(count, maxBytes, done));
+        return done;
     }
 
-    private void get(
-            Source queue,
-            int count,
-            Settlement how,
-            List<Delivery> deliveries,
-            List<Got> got,
-            CompletableFuture<List<Got>> done) {
-        if (count == 0) {
-            settle(queue, how, deliveries, got, done);
-            return;
+    /** Messages that were fetched together, and for whose settlement their queue waits. */
+    public final class Held {
+        private final Source queue;
+        private final Firehose firehose;
+        private final List<Delivery> deliveries = new ArrayList<>();
+        private final List<Got> messages = new ArrayList<>();
+
+        private Held(Source queue, Firehose firehose) {
+            this.queue = queue;
+            this.firehose = firehose;
         }
-        fetch(queue, done, (delivery, left) -> {
-            boolean isQuorum = queue.isQuorum();
-            if (delivery == null) {
-                counters.gotNothing(isQuorum);
-                settle(queue, how, deliveries, got, done);
+
+        private void fetchMore(int count, long bytes, CompletableFuture<Held> done) {
+            if (count == 0 || bytes <= 0) {
+                done.complete(this);
                 return;
             }
-            counters.got(isQuorum, how == Settlement.ACK, delivery.redelivered());
-            deliveries.add(delivery);
-            got.add(new Got(delivery.message(), delivery.redelivered(), left));
-            get(queue, count - 1, how, deliveries, got, done);
-        });
-    }
+            fetch(queue, done, (delivery, left) -> {
+                if (delivery == null) {
+                    counters.gotNothing(queue.isQuorum());
+                    done.complete(this);
+                    return;
+                }
+                deliveries.add(delivery);
+                messages.add(new Got(delivery.message(), delivery.redelivered(), left));
+                fetchMore(count - 1, bytes - delivery.message().footprint(), done);
+            });
+        }
 
-    private void settle(
-            Source queue, Settlement how, List<Delivery> deliveries, List<Got> got, CompletableFuture<List<Got>> done) {
-        queue.port.settle(home, how, deliveries);
-        end(queue, got, done);
+        public List<Got> messages() {
+            return List.copyOf(messages);
+        }
+
+        /** Settles all of them. Completed when the queue has. */
+        public CompletableFuture<?> settle(Settlement how) {
+            CompletableFuture<Settlement> done = new CompletableFuture<>();
+            onHome(done, () -> {
+                queue.port.settle(home, how, deliveries);
+                for (Got got : messages) {
+                    counters.got(queue.isQuorum(), how == Settlement.ACK, got.redelivered);
+                    if (firehose.vhost().isTraced()) {
+                        firehose.delivered(queue.record, got.message, got.redelivered);
+                    }
+                }
+                end(queue, how, done);
+            });
+            return done;
+        }
     }
 
     /** Drops all messages of a queue: {@link QueuePort#purge}. Completed with how many they were. */

@@ -27,7 +27,7 @@ final class WaitingPublishes {
     private final Supplier<@Nullable QueuePort> target;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private boolean isGivenUp;
-private volatile boolean isHolding;
+    private volatile boolean isHolding;
 
     /** @param target where it goes; null: it has to wait */
     WaitingPublishes(Loop loop, Supplier<@Nullable QueuePort> target) {
@@ -36,9 +36,11 @@ private volatile boolean isHolding;
     }
 
     /** Whether something waits. Any thread. */
-boolean isHolding() { return isHolding; }
+    boolean isHolding() {
+        return isHolding;
+    }
 
-/** Any thread: there may be a target. */
+    /** Any thread: there may be a target. */
     void submitGoOn() {
         loop.submit(unused -> goOn(target.get()), this);
     }
@@ -55,15 +57,16 @@ boolean isHolding() { return isHolding; }
     /** @param publication null: its publisher wants no answer */
     void publish(Message message, @Nullable Publication publication) {
         QueuePort to = target.get(); // Once: another thread changes it.
-goOn(to); // What came before goes before.
-Waiting next = new Waiting(message, publication, loop.nowMillis());
+        goOn(to); // What came before goes before.
+        Waiting next = new Waiting(message, publication, loop.nowMillis());
         if (to != null) {
             next.hand(loop, to);
         } else if (isGivenUp) {
             refuse(next);
         } else {
             waiting.add(next);
-            if (waiting.size() == 1) { isHolding = true;
+            if (waiting.size() == 1) {
+                isHolding = true;
                 loop.schedule(this::giveUp, PATIENCE_MILLIS);
             }
         }
@@ -85,9 +88,12 @@ Waiting next = new Waiting(message, publication, loop.nowMillis());
         }
     }
 
-    private Waiting take() { isHolding = waiting.size() > 1; return waiting.remove(); }
+    private Waiting take() {
+        isHolding = waiting.size() > 1;
+        return waiting.remove();
+    }
 
-private void refuse(Waiting next) {
+    private void refuse(Waiting next) {
         if (next.publication != null) {
             next.publication.answer(loop, PublishOutcome.UNREACHABLE);
         }

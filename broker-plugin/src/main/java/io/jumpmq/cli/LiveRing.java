@@ -90,9 +90,13 @@ final class LiveRing {
 
     /** How many messages a queue has, ready and unacknowledged. */
     long messages(String queue) {
-        return get("queue", queue, ManagementClient.path("queues", vhost, queue) + "?columns=messages")
-                .path("messages")
-                .asLong();
+        JsonNode told =
+                get("queue", queue, ManagementClient.path("queues", vhost, queue) + "?columns=messages,state,node");
+        if (told.path("state").asText().equals("down")) {
+            throw new RefusedException("nobody knows what queue '" + queue + "' has, for its node "
+                    + told.path("node").asText() + " is down: try again when it is back");
+        }
+        return told.path("messages").asLong();
     }
 
     /** Deletes a queue unless it has messages. */

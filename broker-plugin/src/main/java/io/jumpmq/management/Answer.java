@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import java.io.OutputStream;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,12 @@ record Answer(int status, @Nullable Object document, Map<String, String> headers
     private static final int CREATED = 201;
     private static final int NO_CONTENT = 204;
     private static final int UNAVAILABLE = 503;
+
+    /** A document that writes itself, once, and so learns whether there was memory for it. */
+    interface Writer {
+        /** @throws HttpError to be answered in its place */
+        void write(OutputStream into);
+    }
 
     static Answer of(Object document) {
         return new Answer(OK, document, Map.of());

@@ -24,7 +24,8 @@ final class ConnectionSurvey {
     static void forEach(Collection<Connections.Live> connections, Consumer<ConnectionInfo> action) {
         Map<Loop, Queue<Connections.Live>> unasked = new LinkedHashMap<>();
         for (Connections.Live connection : connections) {
-            unasked.computeIfAbsent(connection.loop(), unused -> new ArrayDeque<>()).add(connection);
+            unasked.computeIfAbsent(connection.loop(), unused -> new ArrayDeque<>())
+                    .add(connection);
         }
         while (!unasked.isEmpty()) {
             List<CompletableFuture<List<ConnectionInfo>>> answers = new ArrayList<>();
@@ -36,9 +37,11 @@ final class ConnectionSurvey {
     }
 
     /** What is only submitted may be taken up in the very turn that has answered the question before. */
-private static void runBehindSockets(Loop loop, Runnable task) { loop.submit(later -> loop.schedule(later, 0), task); }
+    private static void runBehindSockets(Loop loop, Runnable task) {
+        loop.submit(later -> loop.schedule(later, 0), task);
+    }
 
-private static List<ConnectionInfo> describeSome(Queue<Connections.Live> unasked) {
+    private static List<ConnectionInfo> describeSome(Queue<Connections.Live> unasked) {
         List<ConnectionInfo> described = new ArrayList<>();
         int work = 0;
         while (work < PER_TURN && !unasked.isEmpty()) {

@@ -1,7 +1,7 @@
 package io.jumpmq.management;
 
-import java.util.Arrays;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,64 +32,90 @@ final class Histories {
         this.maxBytes = maxBytes;
     }
 
-    private sealed interface Past permits Flat, Varied { int bytes(); }
+    private sealed interface Past permits Flat, Varied {
+        int bytes();
+    }
 
-/** Of what has never changed, as that of most channels and queues where there are thousands. */
-private static final class Flat implements Past {
-private final long[] values;
-private final long firstMillis;
-private volatile long lastMillis;
+    /** Of what has never changed, as that of most channels and queues where there are thousands. */
+    private static final class Flat implements Past {
+        private final long[] values;
+        private final long firstMillis;
+        private volatile long lastMillis;
 
-Flat(long atMillis, long[] values) { this.values = values; this.firstMillis = atMillis; this.lastMillis = atMillis; }
+        Flat(long atMillis, long[] values) {
+            this.values = values;
+            this.firstMillis = atMillis;
+            this.lastMillis = atMillis;
+        }
 
-/** As much as it needs with its first change. */
-@Override
-public int bytes() { return 2 * Runs.firstBytes(values.length); }
+        /** As much as it needs with its first change. */
+        @Override
+        public int bytes() {
+            return 2 * Runs.firstBytes(values.length);
+        }
 
-Varied unfold() {
-Varied same = new Varied(new Runs(values.length, FINE_KEPT), new Runs(values.length, COARSE_KEPT));
-long last = lastMillis;
-same.fine.add(firstMillis, values);
-same.fine.add(last, values);
-same.coarse.add(firstMillis, values);
-same.coarse.add(last - (last - firstMillis) % COARSE_MILLIS, values);
-return same;
-}
-}
+        Varied unfold() {
+            Varied same = new Varied(new Runs(values.length, FINE_KEPT), new Runs(values.length, COARSE_KEPT));
+            long last = lastMillis;
+            same.fine.add(firstMillis, values);
+            same.fine.add(last, values);
+            same.coarse.add(firstMillis, values);
+            same.coarse.add(last - (last - firstMillis) % COARSE_MILLIS, values);
+            return same;
+        }
+    }
 
-private record Varied(Runs fine, Runs coarse) implements Past {
-@Override
-public int bytes() { return fine.bytes() + coarse.bytes(); }
-}
+    private record Varied(Runs fine, Runs coarse) implements Past {
+        @Override
+        public int bytes() {
+            return fine.bytes() + coarse.bytes();
+        }
+    }
 
-/** What something, known by {@code key}, counts now. The caller leaves the numbers as they are. */
-void add(Object key, long atMillis, long... values) {
-Past past = all.get(key);
-if (past == null) { begin(key, new Flat(atMillis, values)); }
-else if (past instanceof Flat flat && Arrays.equals(flat.values, values)) { flat.lastMillis = atMillis; }
-else { Varied varied = unfolded(past); add(varied, atMillis, values); all.put(key, varied); }
-}
+    /** What something, known by {@code key}, counts now. The caller leaves the numbers as they are. */
+    void add(Object key, long atMillis, long... values) {
+        Past past = all.get(key);
+        if (past == null) {
+            begin(key, new Flat(atMillis, values));
+        } else if (past instanceof Flat flat && Arrays.equals(flat.values, values)) {
+            flat.lastMillis = atMillis;
+        } else {
+            Varied varied = unfolded(past);
+            add(varied, atMillis, values);
+            all.put(key, varied);
+        }
+    }
 
-private void add(Varied one, long atMillis, long... values) {
-synchronized (one) {
-add(one.fine, atMillis, values);
-if (atMillis - one.coarse.lastMillis() >= COARSE_MILLIS - SLACK_MILLIS) { add(one.coarse, atMillis, values); }
-}
-}
+    private void add(Varied one, long atMillis, long... values) {
+        synchronized (one) {
+            add(one.fine, atMillis, values);
+            if (atMillis - one.coarse.lastMillis() >= COARSE_MILLIS - SLACK_MILLIS) {
+                add(one.coarse, atMillis, values);
+            }
+        }
+    }
 
-private void add(Runs runs, long atMillis, long... values) {
-int more = runs.bytesToGrow(values);
-if (more > 0 && bytes + more <= maxBytes) { bytes += more; runs.grow(); }
-runs.add(atMillis, values);
-}
+    private void add(Runs runs, long atMillis, long... values) {
+        int more = runs.bytesToGrow(values);
+        if (more > 0 && bytes + more <= maxBytes) {
+            bytes += more;
+            runs.grow();
+        }
+        runs.add(atMillis, values);
+    }
 
-private void begin(Object key, Past past) {
-if (bytes + past.bytes() <= maxBytes) { bytes += past.bytes(); all.put(key, past); }
-}
+    private void begin(Object key, Past past) {
+        if (bytes + past.bytes() <= maxBytes) {
+            bytes += past.bytes();
+            all.put(key, past);
+        }
+    }
 
-private static Varied unfolded(Past past) { return past instanceof Flat flat ? flat.unfold() : (Varied) past; }
+    private static Varied unfolded(Past past) {
+        return past instanceof Flat flat ? flat.unfold() : (Varied) past;
+    }
 
-/** What it takes. */
+    /** What it takes. */
     long bytes() {
         return bytes;
     }
@@ -111,7 +137,11 @@ private static Varied unfolded(Past past) { return past instanceof Flat flat ? f
      * @param names of the numbers of {@link #add}, in the same order
      */
     void describe(Map<String, @Nullable Object> document, Object key, List<String> names, @Nullable SampleRange range) {
-        Past past = all.get(key); if (range == null || past == null) { return; } Varied one = unfolded(past);
+        Past past = all.get(key);
+        if (range == null || past == null) {
+            return;
+        }
+        Varied one = unfolded(past);
         synchronized (one) {
             boolean isFine = range.ageMillis() <= FINE_AGE_MILLIS;
             Runs runs = isFine ? one.fine : one.coarse;

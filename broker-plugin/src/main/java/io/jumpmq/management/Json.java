@@ -54,7 +54,7 @@ final class Json {
         try {
             MAPPER.writeValue(into, document);
         } catch (IOException e) {
-            throw new IllegalStateException(e);
+            throw e.getCause() instanceof HttpError error ? error : new IllegalStateException(e);
         }
     }
 

@@ -18,6 +18,7 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ShortString;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
@@ -26,10 +27,18 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /queues}: what there is, declaring, deleting, purging, fetching. */
 final class QueueResources {
+    private static final int SETTLING_SECONDS = 5;
+
+    /** As JSON they may take six times as much, which {@link HttpMemory} has room for. */
+    private static final long MAX_FETCHED_BYTES = Runtime.getRuntime().maxMemory() / 64;
+
     private static final int MAX_FETCHED = 10_000;
 
     /** At a time: whoever asks does not wait for long, and asks again. */
@@ -180,16 +189,35 @@ final class QueueResources {
             throw HttpError.badRequest("truncate must be a number of bytes, not " + truncate);
         }
         QueueRecord queue = queue(call, call.vhost(), Operation.READ);
-        return Answer.of(
-                Call.await(channel.get(
-                                call.vhost(),
-                                queue,
-                                (int) count,
-                                settlement,
-                                call.user().name()))
-                        .stream()
-                        .map(got -> message(got, encoding.equals("auto"), (int) Math.min(truncate, Integer.MAX_VALUE)))
-                        .toList());
+        CompletableFuture<OperatorChannel.Held> fetching = channel.hold(
+                call.vhost(), queue, (int) count, MAX_FETCHED_BYTES, call.user().name());
+        return Answer.of((Answer.Writer) into -> hand(
+                fetching,
+                settlement,
+                got -> message(got, encoding.equals("auto"), (int) Math.min(truncate, Integer.MAX_VALUE)),
+                into));
+    }
+
+    /** Messages are settled only when the answer has them: if that fails, they go back. */
+    @SuppressWarnings("FutureReturnValueIgnored") // Nobody waits for those that go back.
+    private static void hand(
+            CompletableFuture<OperatorChannel.Held> fetching,
+            Settlement how,
+            Function<OperatorChannel.Got, Object> document,
+            OutputStream into) {
+        OperatorChannel.Held held;
+        try {
+            held = Call.await(fetching);
+            Json.write(held.messages().stream().map(document).iterator(), into);
+        } catch (RuntimeException | Error e) {
+            fetching.thenAccept(late -> late.settle(Settlement.RELEASE));
+            throw e;
+        }
+        // Whether or not the queue says so in time, they may be gone: an error would lose them.
+        held.settle(how)
+                .orTimeout(SETTLING_SECONDS, TimeUnit.SECONDS)
+                .handle((done, failure) -> how)
+                .join();
     }
 
     private Answer move(Call call) {

@@ -1,11 +1,10 @@
 package io.jumpmq.management;
 
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,22 +19,29 @@ final class Rates {
     private long sampledMillis;
 
     private static final class Series {
-private final long[] values;
-private final double[] perSecond;
-private final long changedMillis;
+        private final long[] values;
+        private final double[] perSecond;
+        private final long changedMillis;
 
-/** The last sample that found these values. */
-private volatile Sample seen;
+        /** The last sample that found these values. */
+        private volatile Sample seen;
 
-Series(long[] values, double[] perSecond, Sample seen) { this.values = values; this.perSecond = perSecond; this.changedMillis = seen.atMillis; this.seen = seen; }
+        Series(long[] values, double[] perSecond, Sample seen) {
+            this.values = values;
+            this.perSecond = perSecond;
+            this.changedMillis = seen.atMillis;
+            this.seen = seen;
+        }
 
-/** Whether a later sample found the same. */
-boolean isIdle() { return changedMillis < seen.atMillis; }
-}
+        /** Whether a later sample found the same. */
+        boolean isIdle() {
+            return changedMillis < seen.atMillis;
+        }
+    }
 
-/** A sample in the making. */
+    /** A sample in the making. */
     final class Sample {
-        
+
         private final long atMillis;
 
         private Sample(long atMillis) {
@@ -54,7 +60,10 @@ boolean isIdle() { return changedMillis < seen.atMillis; }
 
         private void note(Object key, double min, long... values) {
             Series before = series.get(key);
-            if (before != null && Arrays.equals(before.values, values)) { before.seen = this; return; }
+            if (before != null && Arrays.equals(before.values, values)) {
+                before.seen = this;
+                return;
+            }
             double[] perSecond = STILL;
             if (before != null && atMillis > sampledMillis) {
                 perSecond = new double[values.length];
@@ -66,7 +75,8 @@ boolean isIdle() { return changedMillis < seen.atMillis; }
         }
 
         /** What was not counted is forgotten. */
-void done() { series.values().removeIf(one -> one.seen != this);
+        void done() {
+            series.values().removeIf(one -> one.seen != this);
             sampledMillis = atMillis;
         }
     }
@@ -77,9 +87,11 @@ void done() { series.values().removeIf(one -> one.seen != this);
     }
 
     /** Of all that the last sample has counted. */
-Set<Object> keys() { return series.keySet(); }
+    Set<Object> keys() {
+        return series.keySet();
+    }
 
-/** How fast one number of something grew, per second; 0 when there were no two samples yet. */
+    /** How fast one number of something grew, per second; 0 when there were no two samples yet. */
     double of(Object key, int index) {
         Series known = series.get(key);
         return known == null || known.isIdle() || known.perSecond.length == 0 ? 0 : known.perSecond[index];

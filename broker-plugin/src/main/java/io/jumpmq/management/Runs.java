@@ -84,8 +84,6 @@ final class Runs {
         return (oldest + index) % times.length;
     }
 
-    
-
     long firstMillis() {
         return times[at(0)];
     }

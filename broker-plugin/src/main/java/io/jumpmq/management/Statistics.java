@@ -14,15 +14,11 @@ import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.metrics.StoreFigures;
 import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConnectionInfo;
-import io.jumpmq.session.Connections;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** What the node counts, sampled every few seconds. */
@@ -142,7 +138,7 @@ final class Statistics {
                 add(vhostMessages.computeIfAbsent(connection.vhost(), unused -> new long[ofChannel.length]), ofChannel);
             }
         });
-vhostMessages.forEach((vhost, values) -> note(sample, nowMillis, new Key(vhost, Of.NODE), values));
+        vhostMessages.forEach((vhost, values) -> note(sample, nowMillis, new Key(vhost, Of.NODE), values));
         vhostOctets.forEach((vhost, values) -> note(sample, nowMillis, new Key(vhost, Of.OCTETS), values));
         sample.add(Of.NODE, all);
         sample.addLevels(Of.DEPTHS, depth);
@@ -181,7 +177,9 @@ vhostMessages.forEach((vhost, values) -> note(sample, nowMillis, new Key(vhost, 
 
     /** All open connections. */
     List<ConnectionInfo> connections() {
-        List<ConnectionInfo> all = new ArrayList<>(); ConnectionSurvey.forEach(node.connections().all(), all::add); return all;
+        List<ConnectionInfo> all = new ArrayList<>();
+        ConnectionSurvey.forEach(node.connections().all(), all::add);
+        return all;
     }
 
     /** When the heads of these queues were published, in seconds since 1970, by the queues' ids; of those that tell. */
@@ -195,8 +193,6 @@ vhostMessages.forEach((vhost, values) -> note(sample, nowMillis, new Key(vhost, 
         });
         return timestamps;
     }
-
-    
 
     /** What all channels have done. */
     private long[] messages() {

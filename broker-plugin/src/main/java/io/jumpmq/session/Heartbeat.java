@@ -4,7 +4,7 @@ package io.jumpmq.session;
 public final class Heartbeat {
     private static final long TICK_MILLIS = 1_000;
 
-/** Ticks that come this late after the one before came late because of us. */
+    /** Ticks that come this late after the one before came late because of us. */
     private static final long MAX_TICK_MILLIS = 2 * TICK_MILLIS;
 
     private long silenceMillis;
@@ -60,6 +60,7 @@ public final class Heartbeat {
 
     /** Whether the client would miss us soon, or before the next tick. */
     public boolean isDue(long nowMillis) {
-        return intervalMillis > 0 && nowMillis - lastWrittenMillis >= Math.min(intervalMillis / 2, intervalMillis - TICK_MILLIS);
+        return intervalMillis > 0
+                && nowMillis - lastWrittenMillis >= Math.min(intervalMillis / 2, intervalMillis - TICK_MILLIS);
     }
 }

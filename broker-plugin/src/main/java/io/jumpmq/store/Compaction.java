@@ -68,6 +68,11 @@ final class Compaction {
         return oldest;
     }
 
+    /** What was written last takes the place of a record in an older segment. */
+    void noteCarried() {
+        carried = writer.end();
+    }
+
     /** Copies some of what is left of the oldest segment to the end. */
     private void carry(Segment oldest) throws IOException {
         Segment into = writer.active();
@@ -129,7 +134,7 @@ final class Compaction {
         long offset = writer.endRecord();
         Segment into = writer.active();
         index.put(queue, position, into, offset, size, bodyBytes);
-        carried = writer.end();
+        noteCarried();
         if (persistent && scan.type() == Records.DAMAGED) {
             Summary.damaged(into.summary, index.setAside().get(queue, position), offset, size, bodyBytes);
         } else if (persistent) {
@@ -190,7 +195,7 @@ final class Compaction {
                 .put(raw);
         long copiedTo = writer.endRecord();
         index.put(queue, position, writer.active(), copiedTo, size, body);
-        carried = writer.end();
+        noteCarried();
         Summary.damaged(writer.active().summary, message, copiedTo, size, body);
         return true;
     }

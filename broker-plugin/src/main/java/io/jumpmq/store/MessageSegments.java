@@ -3,7 +3,6 @@ package io.jumpmq.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.value.ShortString;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -147,11 +146,16 @@ final class MessageSegments {
     }
 
     /** Appends a message once more, which says something else now; unless there is no room: then only a restart brings the old one back. */
-    void annotated(long queue, QueueEntry entry, int fate, boolean persistent) throws IOException {
+    void annotated(long queue, long position, Message message, long expiresAtMillis, int fate, boolean persistent)
+            throws IOException {
         QueueIndex known = index.known(queue);
-        Message message = entry.message();
-        if (known != null && known.place(entry.position()) != QueueIndex.NOWHERE && hasRoom(message)) {
-            append(queue, entry.position(), message, entry.expiresAtMillis(), fate, persistent);
+
+        if (known != null && known.place(position) != QueueIndex.NOWHERE && hasRoom(message)) {
+            long before = known.place(position) >>> Integer.SIZE;
+            append(queue, position, message, expiresAtMillis, fate, persistent);
+            if (before != writer.active().number) {
+                compaction.noteCarried();
+            }
         }
     }
 

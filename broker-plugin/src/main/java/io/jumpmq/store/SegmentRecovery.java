@@ -224,6 +224,7 @@ final class SegmentRecovery {
         } catch (BufferUnderflowException e) {
             damage.found(name, 0, "it makes no sense; it may be deleted");
         }
+        segment.summary.take(); // Filling has made it once more, which would double what a backlog takes.
         return true;
     }
 

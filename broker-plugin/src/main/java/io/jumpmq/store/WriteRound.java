@@ -117,7 +117,13 @@ final class WriteRound {
                 case Work.ANNOTATED, Work.ANNOTATED_PERSISTENT -> {
                     QueueEntry entry = (QueueEntry) Objects.requireNonNull(work.things[i]);
                     boolean persistent = work.kinds[i] == Work.ANNOTATED_PERSISTENT;
-                    segments.annotated(log.queue, entry, (int) work.second[i], persistent);
+                    segments.annotated(
+                            log.queue,
+                            entry.position(),
+                            entry.message(),
+                            entry.expiresAtMillis(),
+                            (int) work.second[i],
+                            persistent);
                 }
                 case Work.RETURNED -> {
                     segments.returned(log.queue, work.first[i], (int) work.second[i]);

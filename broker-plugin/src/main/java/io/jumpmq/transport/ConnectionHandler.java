@@ -1,6 +1,5 @@
 package io.jumpmq.transport;
 
-import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.broker.loop.Loop;
@@ -21,12 +20,11 @@ import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.util.concurrent.ScheduledFuture;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +35,6 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         implements ConnectionOutput, ConnectionListener, Connections.Live {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.connection");
     private static final Logger AUDIT = LoggerFactory.getLogger("jumpmq.audit");
-    
 
     private static final int LOGGED_NAME = 100;
 
@@ -148,10 +145,15 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             failed("reads nothing: no byte could be sent for " + settings.sendTimeoutMillis()
                     + " ms (tcp_listen_options.send_timeout)");
             stopTicking(); // TLS takes some seconds to give up on its last words.
-ctx.close(); // Nobody would read why.
-} }
+            ctx.close(); // Nobody would read why.
+        }
+    }
 
-private void stopTicking() { if (ticking != null) { ticking.remove(tick); } }
+    private void stopTicking() {
+        if (ticking != null) {
+            ticking.remove(tick);
+        }
+    }
 
     /** Runs something for this connection: a defect met there ends it, and harms no other. */
     private void run(Runnable action) {
@@ -264,12 +266,15 @@ private void stopTicking() { if (ticking != null) { ticking.remove(tick); } }
     }
 
     /** A client's close_notify is the end of its input, whether or not that of TCP follows. */
-@Override
-public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-if (event instanceof SslCloseCompletionEvent closed && closed.isSuccess() && lingering == null) { ctx.close(); }
-}
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event instanceof SslCloseCompletionEvent closed && closed.isSuccess() && lingering == null) {
+            ctx.close();
+        }
+    }
 
-@Override public void channelInactive(ChannelHandlerContext ctx) {
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
         all.remove(this);
         if (open.remove(this)) {
             broker.events().count(NodeCounters.Event.CONNECTION_CLOSED);

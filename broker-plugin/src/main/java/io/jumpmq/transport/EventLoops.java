@@ -107,7 +107,9 @@ public final class EventLoops implements AutoCloseable {
         return known(byExecutor, eventLoop);
     }
 
-    SocketLoop socketLoop(EventLoop eventLoop) { return socketLoops.get(of(eventLoop).index()); }
+    SocketLoop socketLoop(EventLoop eventLoop) {
+        return socketLoops.get(of(eventLoop).index());
+    }
 
     private static <K, T> T known(IdentityHashMap<K, T> all, K loop) {
         T its = all.get(loop);

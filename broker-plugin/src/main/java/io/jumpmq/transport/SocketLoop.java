@@ -14,7 +14,7 @@ class SocketLoop extends SingleThreadIoEventLoop {
 
     private final Ticks ticks = new Ticks(this);
 
-/** 0 until its thread has started. */
+    /** 0 until its thread has started. */
     private volatile long threadId;
 
     /**
@@ -34,9 +34,11 @@ class SocketLoop extends SingleThreadIoEventLoop {
         return THREADS.isThreadCpuTimeSupported() && THREADS.isThreadCpuTimeEnabled();
     }
 
-    final Ticks ticks() { return ticks; }
+    final Ticks ticks() {
+        return ticks;
+    }
 
-final LoopSockets sockets() {
+    final LoopSockets sockets() {
         return (LoopSockets) ioHandler();
     }
 

@@ -21,6 +21,9 @@ import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,6 +50,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 4, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class OverloadIT {
     private static final String HEAP = "-Xmx256m";
+    private static final String AUTHORIZATION =
+            "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8));
     private static final int PATIENCE_SECONDS = 60;
     private static final int FRAME_BYTES = 100_000;
 
@@ -208,6 +213,38 @@ class OverloadIT {
         assertThat(codes).isNotEmpty().allMatch(code -> code == 413 || code == -1);
     }
 
+    @Test
+    void messagesThatAnAnswerHasNoRoomForStayInTheirQueue() throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setPort(port);
+        try (Connection connection = factory.newConnection()) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            channel.queueDeclare("q", false, false, false, null);
+            channel.basicPublish("", "q", null, "x".repeat(5 << 20).getBytes(UTF_8));
+            channel.basicPublish("", "q", null, new byte[6 << 20]); // Six times as much as text in JSON.
+            channel.waitForConfirmsOrDie();
+
+            assertThat(fetchAll()).as("as many as fit").isEqualTo(200);
+            assertThat(fetchAll()).isEqualTo(503);
+
+            Awaitility.await().until(() -> channel.messageCount("q") == 1);
+        }
+    }
+
+    private int fetchAll() throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + managementPort + "/api/queues/%2F/q/get"))
+                .header("Authorization", AUTHORIZATION)
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(
+                        "{\"count\":9,\"ackmode\":\"ack_requeue_false\",\"encoding\":\"auto\"}"))
+                .build();
+        return HttpClient.newHttpClient()
+                .send(request, HttpResponse.BodyHandlers.discarding())
+                .statusCode();
+    }
+
     private interface Overload {
         void begin() throws Exception;
     }
@@ -324,8 +361,7 @@ class OverloadIT {
             request.setRequestMethod("POST");
             request.setDoOutput(true);
             request.setFixedLengthStreamingMode(size);
-            request.setRequestProperty(
-                    "Authorization", "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8)));
+            request.setRequestProperty("Authorization", AUTHORIZATION);
             byte[] some = " ".repeat(1 << 16).getBytes(UTF_8);
             try {
                 for (int sent = 0; sent < size; sent += some.length) {

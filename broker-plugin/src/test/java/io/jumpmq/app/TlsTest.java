@@ -1,9 +1,5 @@
 package io.jumpmq.app;
 
-import io.jumpmq.amqp.Opening;
-import io.netty.buffer.Unpooled;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.ByteBuf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,7 +10,11 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.qpid.protonj2.client.Client;
 import com.rabbitmq.qpid.protonj2.client.ConnectionOptions;
 import com.rabbitmq.qpid.protonj2.client.Message;
+import io.jumpmq.amqp.Opening;
 import io.jumpmq.transport.Tls;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -127,25 +127,28 @@ class TlsTest {
     }
 
     @Test
-void aCloseNotifyEndsTheConnectionThoughItsSocketStaysOpen() throws Exception {
-try (JumpMq broker = start(server.tls());
-Socket plain = new Socket("localhost", broker.port()) {
-@Override
-public void shutdownOutput() {} // Java's TLS would send a FIN as well.
-};
-Socket secure = server.trust().getSocketFactory().createSocket(plain, "localhost", broker.port(), false)) {
-ByteBuf opening = Unpooled.buffer();
-Opening.write(opening, 1, 0);
-secure.setSoTimeout(10_000);
-secure.getOutputStream().write(ByteBufUtil.getBytes(opening));
+    void aCloseNotifyEndsTheConnectionThoughItsSocketStaysOpen() throws Exception {
+        try (JumpMq broker = start(server.tls());
+                Socket plain = new Socket("localhost", broker.port()) {
+                    @Override
+                    public void shutdownOutput() {} // Java's TLS would send a FIN as well.
+                };
+                Socket secure =
+                        server.trust().getSocketFactory().createSocket(plain, "localhost", broker.port(), false)) {
+            ByteBuf opening = Unpooled.buffer();
+            Opening.write(opening, 1, 0);
+            secure.setSoTimeout(10_000);
+            secure.getOutputStream().write(ByteBufUtil.getBytes(opening));
 
-secure.shutdownOutput();
+            secure.shutdownOutput();
 
-assertThat(plain.getInputStream().readAllBytes()).as("all, up to the end").isNotEmpty();
-}
-}
+            assertThat(plain.getInputStream().readAllBytes())
+                    .as("all, up to the end")
+                    .isNotEmpty();
+        }
+    }
 
-private static void sendBulk(Socket socket) {
+    private static void sendBulk(Socket socket) {
         try {
             socket.getOutputStream().write(new byte[1 << 20]);
         } catch (IOException e) {

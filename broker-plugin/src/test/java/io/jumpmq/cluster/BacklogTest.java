@@ -1,6 +1,5 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.value.MessageProperties;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
@@ -11,6 +10,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,16 +47,22 @@ class BacklogTest {
     void whatIsConfirmedBetweenTwoStartsOfTheOldHomeArrives() throws IOException {
         declare(home, "q", Map.of());
         publish(10);
-SimulatedClient publisher = connect(home);
-for (int i = 0; i < MESSAGES; i++) { publisher.publish(CHANNEL, "", "q", MessageProperties.NONE, BODY); // None of these is left after a start.
-}
-cluster.run(1_000);
-move();
-cluster.await("the persistent ones", PATIENCE_MILLIS, () -> queue(other, "q").move() != null && queue(other, "q").port().home().figures().ready() > 40);
-other.crash();
-cluster.run(2_000);
+        SimulatedClient publisher = connect(home);
+        for (int i = 0; i < MESSAGES; i++) {
+            publisher.publish(CHANNEL, "", "q", MessageProperties.NONE, BODY); // None of these is left after a start.
+        }
+        cluster.run(1_000);
+        move();
+        cluster.await(
+                "the persistent ones",
+                PATIENCE_MILLIS,
+                () -> queue(other, "q").move() != null
+                        && queue(other, "q").port().home().figures().ready() > 40);
+        other.crash();
+        cluster.run(2_000);
 
-restart(home); publish(5);
+        restart(home);
+        publish(5);
         restart(home);
         restart(other);
 
@@ -111,7 +117,10 @@ restart(home); publish(5);
         assertThat(figures(home, "q").ready()).isGreaterThan(MESSAGES / 2);
 
         memory(target).limit(memory(third).limitBytes());
-        cluster.await("all dead letters", PATIENCE_MILLIS, () -> figures(target, "dead").ready() == MESSAGES);
+        cluster.await(
+                "all dead letters",
+                PATIENCE_MILLIS,
+                () -> figures(target, "dead").ready() == MESSAGES);
     }
 
     @Test
@@ -127,40 +136,148 @@ restart(home); publish(5);
     @Test
     void messagesStillExpireWhenAllThatWasLoadedHasBeenFetched() throws IOException {
         declare(home, "q", Map.of("x-message-ttl", TTL_MILLIS));
-        publish(5);
+        publish(1);
+        cluster.run(5_000);
+        publish(1);
+        cluster.run(5_000);
+        publish(1);
         restart(home);
 
         connect(home).send(CHANNEL, new Method.BasicGet("q", true));
 
-        cluster.await("the others expire", PATIENCE_MILLIS, () -> figures(home, "q").ready() == 0);
+        cluster.await(
+                "the others expire", PATIENCE_MILLIS, () -> figures(home, "q").ready() == 0);
     }
 
     @Test
-    void aConsumerThatNeverAcknowledgesDoesNotGetMoreThanMemoryHolds() {
+    void consumersThatNeverAcknowledgeDoNotGetMoreThanMemoryHolds() {
         declare(home, "q", Map.of());
         publish(MESSAGES);
 
-        connect(home).send(CHANNEL, new Method.BasicConsume("q", "c", false, false, false, false, FieldTable.EMPTY));
+        for (int i = 0; i < 20; i++) {
+            consume(connect(home));
+        }
         cluster.run(5_000);
 
         assertThat(figures(home, "q").unacknowledged()).isBetween(1, MESSAGES / 4);
     }
 
+    @Test
+    void norDoesWhoFetches() {
+        declare(home, "q", Map.of());
+        publish(MESSAGES);
+        SimulatedClient client = connect(home);
+
+        for (int i = 0; i < MESSAGES; i++) {
+            client.send(CHANNEL, new Method.BasicGet("q", false));
+        }
+        cluster.run(5_000);
+
+        assertThat(figures(home, "q").unacknowledged()).isBetween(1, MESSAGES / 4);
+        assertThat(client.isWaiting()).as("it could not acknowledge").isFalse();
+    }
+
+    @Test
+    void creditWaitsForAMessageThatIsTooLargeToBeKeptAtHand() {
+        declare(home, "q", Map.of());
+        SimulatedClient client = connect(home);
+        for (int i = 0; i < 3; i++) {
+            client.publish(CHANNEL, "", "q", SimulatedClient.PERSISTENT, BODY.repeat(3));
+        }
+        cluster.run(1_000);
+
+        client.send(CHANNEL, new Method.BasicQos(0, 2, true));
+        consume(client);
+
+        cluster.await("two deliveries", 1_000, () -> figures(home, "q").unacknowledged() == 2);
+    }
+
+    @Test
+    void aBacklogIsReadOnceThoughLittleOfItMayBeAtHand() {
+        declare(home, "q", Map.of());
+        publish(MESSAGES);
+        SimulatedClient client = connect(home);
+        client.send(CHANNEL, new Method.BasicQos(0, 1, false));
+        consume(client);
+
+        cluster.await("the end of it", PATIENCE_MILLIS, () -> {
+            client.send(CHANNEL, new Method.BasicAck(0, true));
+            return figures(home, "q").ready() == 0;
+        });
+
+        assertThat(home.broker().broker().storeFigures().messages().read()).isLessThan(MESSAGES * 3L / 2);
+    }
+
+    @Test
+    void placesOfMessagesOnDiskCountAsMemory() throws IOException {
+        declare(home, "q", Map.of());
+        SimulatedClient client = connect(home);
+        for (int i = 0; i < 10_000; i++) {
+            client.publish(CHANNEL, "", "q", SimulatedClient.PERSISTENT, "x");
+        }
+        cluster.run(2_000);
+
+        restart(home);
+
+        assertThat(memory(home).heldBytes()).isBetween(160_000L, 170_000L);
+    }
+
+    @Test
+    void theFirehoseSendsNothingToANodeThatCanTakeNoMore() {
+        declare(home, "q", Map.of());
+        declare(other, "trace", Map.of());
+        connect(other).send(CHANNEL, new Method.QueueBind("trace", "amq.rabbitmq.trace", "#", false, FieldTable.EMPTY));
+        cluster.run(1_000);
+        home.broker().vhost().trace(home.name());
+        memory(other).limit(0);
+
+        publish(MESSAGES);
+        cluster.run(5_000);
+
+        assertThat(figures(other, "trace").ready()).isBetween(1, MESSAGES / 4);
+    }
+
+    @Test
+    void aQueueThatExpiresWithoutAMajorityGoesWhenThereIsOneAgain() throws IOException {
+        declare(home, "q", Map.of("x-expires", TTL_MILLIS));
+        other.crash();
+        third.crash();
+        cluster.run(TTL_MILLIS + PATIENCE_MILLIS);
+
+        restart(other);
+
+        cluster.await("it is gone", PATIENCE_MILLIS, () -> home.broker().vhost().queue("q") == null);
+    }
+
+    private static void consume(SimulatedClient client) {
+        client.send(CHANNEL, new Method.BasicConsume("q", "c", false, false, false, false, FieldTable.EMPTY));
+    }
+
     private void fillToExpireInto(ClusteredNode target) {
         declare(target, "dead", Map.of());
-        declare(home, "q", Map.of("x-message-ttl", TTL_MILLIS, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
+        declare(
+                home,
+                "q",
+                Map.of("x-message-ttl", TTL_MILLIS, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
         publish(MESSAGES);
     }
 
     private SimulatedClient connect(ClusteredNode node) {
-        SimulatedClient client = new SimulatedClient(node.broker(), ++clients, node.broker().loops().get(0), (channel, method, content) -> heard.add(method));
+        SimulatedClient client = new SimulatedClient(
+                node.broker(),
+                ++clients,
+                node.broker().loops().get(0),
+                (channel, method, content) -> heard.add(method));
         client.send(CHANNEL, new Method.ChannelOpen());
         client.send(CHANNEL, new Method.ConfirmSelect(false));
         return client;
     }
 
     private void declare(ClusteredNode node, String name, Map<String, Object> arguments) {
-        connect(node).send(CHANNEL, new Method.QueueDeclare(name, false, true, false, false, false, FieldTable.of(arguments)));
+        connect(node)
+                .send(
+                        CHANNEL,
+                        new Method.QueueDeclare(name, false, true, false, false, false, FieldTable.of(arguments)));
         cluster.run(1_000);
     }
 
@@ -172,7 +289,8 @@ restart(home); publish(5);
         }
         cluster.await("all confirms", PATIENCE_MILLIS, () -> {
             publisher.listen();
-            return heard.stream().anyMatch(method -> method instanceof Method.BasicAck ack && ack.deliveryTag() == count);
+            return heard.stream()
+                    .anyMatch(method -> method instanceof Method.BasicAck ack && ack.deliveryTag() == count);
         });
     }
 
@@ -191,7 +309,8 @@ restart(home); publish(5);
     }
 
     private void awaitEndOfMove() {
-        cluster.await("the end of the move", PATIENCE_MILLIS, () -> queue(other, "q").move() == null);
+        cluster.await(
+                "the end of the move", PATIENCE_MILLIS, () -> queue(other, "q").move() == null);
     }
 
     private void restart(ClusteredNode node) throws IOException {

@@ -1,6 +1,5 @@
 package io.jumpmq.crash;
 
-import io.jumpmq.app.ServerJar;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +15,7 @@ import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.qpid.protonj2.client.exceptions.ClientException;
+import io.jumpmq.app.ServerJar;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -8,7 +8,6 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
-import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.Connections;
 import io.jumpmq.transport.EventLoops;
@@ -27,8 +26,22 @@ class ConnectionSurveyTest {
     private record Asked(int number, Loop loop) implements Connections.Live {
         @Override
         public @Nullable ConnectionInfo describe() {
-            return number % 5 == 0 ? null : new ConnectionInfo(new ConnectionId(Incarnation.UNKNOWN, number), "", loop + " " + loop.turns(), "/", "",
-                FieldTable.EMPTY, 0, 0, 0, 0, ConnectionInfo.State.RUNNING, new ConnectionInfo.Socket(NOWHERE, NOWHERE, null, 0, 0, 0, 0), List.of());
+            return number % 5 == 0
+                    ? null
+                    : new ConnectionInfo(
+                            new ConnectionId(Incarnation.UNKNOWN, number),
+                            "",
+                            loop + " " + loop.turns(),
+                            "/",
+                            "",
+                            FieldTable.EMPTY,
+                            0,
+                            0,
+                            0,
+                            0,
+                            ConnectionInfo.State.RUNNING,
+                            new ConnectionInfo.Socket(NOWHERE, NOWHERE, null, 0, 0, 0, 0),
+                            List.of());
         }
 
         @Override
@@ -39,12 +52,18 @@ class ConnectionSurveyTest {
     void eachOpenConnectionIsToldOnceAndFewInATurn() {
         List<ConnectionInfo> told = new ArrayList<>();
         try (EventLoops loops = new EventLoops(2, SteadyClock.ofMachine(), defect -> {})) {
-            ConnectionSurvey.forEach(IntStream.range(0, 5_000)
-                    .<Connections.Live>mapToObj(number -> new Asked(number, loops.loops().get(number < 1_000 ? 0 : 1))).toList(), told::add);
+            ConnectionSurvey.forEach(
+                    IntStream.range(0, 5_000)
+                            .<Connections.Live>mapToObj(
+                                    number -> new Asked(number, loops.loops().get(number < 1_000 ? 0 : 1)))
+                            .toList(),
+                    told::add);
         }
 
         assertThat(told).extracting(ConnectionInfo::id).hasSize(4_000).doesNotHaveDuplicates();
-        assertThat(told.stream().collect(groupingBy(ConnectionInfo::user, counting())).values())
+        assertThat(told.stream()
+                        .collect(groupingBy(ConnectionInfo::user, counting()))
+                        .values())
                 .allMatch(inTurn -> inTurn <= ConnectionSurvey.PER_TURN);
     }
 }

@@ -62,14 +62,17 @@ class HistoriesTest {
     }
 
     @Test
-void theTimeBeforeAFirstChangeIsToldByTheMinuteToo() {
-Histories histories = new Histories(1 << 20);
-for (int i = 0; i <= 48; i++) { histories.add("q", START + (long) i * STEP, i < 30 ? 5 : 6); }
+    void theTimeBeforeAFirstChangeIsToldByTheMinuteToo() {
+        Histories histories = new Histories(1 << 20);
+        for (int i = 0; i <= 48; i++) {
+            histories.add("q", START + (long) i * STEP, i < 30 ? 5 : 6);
+        }
 
-assertThat(samples(histories, "q", range("3600", "60"))).containsExactly(6L, 6L, 5L, 5L, 5L);
-}
+        assertThat(samples(histories, "q", range("3600", "60"))).containsExactly(6L, 6L, 5L, 5L, 5L);
+    }
 
-@Test void randomHistoriesAreToldAsTheyWere() {
+    @Test
+    void randomHistoriesAreToldAsTheyWere() {
         for (long seed = 0; seed < 200; seed++) {
             Random random = new Random(seed);
             Histories histories = new Histories(1 << 20);

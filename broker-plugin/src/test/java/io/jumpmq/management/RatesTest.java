@@ -25,17 +25,18 @@ class RatesTest {
     }
 
     @Test
-void whatASampleHasNotSeenIsForgotten() {
-sample(1_000, 10);
-sample(6_000, 10);
-assertThat(rates.keys()).containsExactly(CHANNEL);
+    void whatASampleHasNotSeenIsForgotten() {
+        sample(1_000, 10);
+        sample(6_000, 10);
+        assertThat(rates.keys()).containsExactly(CHANNEL);
 
-rates.sample(6_000).done();
+        rates.sample(6_000).done();
 
-assertThat(rates.keys()).isEmpty();
-}
+        assertThat(rates.keys()).isEmpty();
+    }
 
-@Test void idleIsWhoHasNotChangedSinceTheSampleBefore() {
+    @Test
+    void idleIsWhoHasNotChangedSinceTheSampleBefore() {
         assertThat(rates.idleSince(CHANNEL)).isNull();
         sample(-9_000, 10, 0);
         assertThat(rates.idleSince(CHANNEL)).isNull();

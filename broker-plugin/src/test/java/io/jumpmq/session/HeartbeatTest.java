@@ -14,7 +14,9 @@ class HeartbeatTest {
             heartbeat.agree(0, intervalMillis);
             long lastTickInTime = (written + intervalMillis) / 1_000 * 1_000;
 
-            assertThat(heartbeat.isDue(lastTickInTime)).as("written to at %d ms", written).isTrue();
+            assertThat(heartbeat.isDue(lastTickInTime))
+                    .as("written to at %d ms", written)
+                    .isTrue();
         }
     }
 }

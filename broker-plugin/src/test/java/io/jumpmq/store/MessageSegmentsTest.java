@@ -386,6 +386,47 @@ class MessageSegmentsTest {
         assertThat(disk.list()).hasSizeLessThan(6);
     }
 
+    /** One message lies in the oldest segment, and all is flushed. */
+    private static MessageSegments withOneLeftBehind(SimulatedDisk disk) throws IOException {
+        MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
+        log.append(1, 0, message("stays"), Long.MAX_VALUE, 0, true);
+        for (int position = 1; position < 150; position++) {
+            log.append(1, position, message("x".repeat(500)), Long.MAX_VALUE, 0, true);
+            log.delete(1, position);
+        }
+        flushAll(log);
+        return log;
+    }
+
+    private static void flushAll(MessageSegments log) throws IOException {
+        Commit commit = Objects.requireNonNull(log.write());
+        commit.flush();
+        log.flushed(commit);
+    }
+
+    @Test
+    void aSegmentStaysUntilTheAnnotatedCopyOfItsLastMessageIsFlushed() throws IOException {
+        MessageSegments log = withOneLeftBehind(new SimulatedDisk());
+
+        log.annotated(1, 0, message("noted"), Long.MAX_VALUE, 0, true);
+
+        assertThat(log.compact()).isNull();
+        flushAll(log);
+        assertThat(log.compact()).isNotNull();
+    }
+
+    @Test
+    void aSummaryThatWasReadTakesNoMemory() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        Segment sealed =
+                Objects.requireNonNull(withOneLeftBehind(disk).segments().nextSealed());
+        disk.replace(Summary.name(sealed.number), Summary.file(sealed.summary.take(), sealed.number, sealed.end));
+
+        MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
+
+        assertThat(log.segments().oldest().summary.take()).isEmpty();
+    }
+
     @Test
     void nothingFollowsTheNoteOfAStopInOrder() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();

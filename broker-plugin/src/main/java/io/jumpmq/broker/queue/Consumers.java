@@ -32,6 +32,9 @@ final class Consumers {
      */
     private final List<Awaited> awaited = new ArrayList<>();
 
+    /** Those whose credit goes back once they have what is ready. */
+    private final List<QueueConsumer> draining = new ArrayList<>();
+
     private record Awaited(QueueConsumer consumer, long untilMillis) {}
 
     Consumers(boolean singleActive) {
@@ -68,6 +71,7 @@ final class Consumers {
         for (QueueConsumer consumer : leaving) {
             if (all.remove(consumer)) {
                 roundRobin.exit(consumer);
+                draining.remove(consumer);
                 any = true;
                 if (consumer.unacknowledged > 0 && (closing || (singleActive && consumer == active))) {
                     long untilMillis = closing ? QueueEntry.NEVER : nowMillis + CANCELLED_WAIT_MILLIS;
@@ -88,6 +92,7 @@ final class Consumers {
         all.clear();
         leaving.forEach(roundRobin::exit);
         awaited.clear();
+        draining.clear();
         active = null;
         return leaving;
     }
@@ -113,6 +118,28 @@ final class Consumers {
             consumer = roundRobin.first();
         }
         return null;
+    }
+
+    /** What credit a consumer cannot use goes back with {@link #endDrains}. */
+    void drain(QueueConsumer consumer) {
+        if (!draining.contains(consumer)) {
+            draining.add(consumer);
+        }
+    }
+
+    /** @param isMoreComing whether a message is ready that is not here yet: who could take it waits for it */
+    void endDrains(boolean isMoreComing) {
+        for (int i = draining.size() - 1; i >= 0; i--) {
+            QueueConsumer consumer = draining.get(i);
+            int unused = consumer.credit;
+            if (unused == 0) {
+                draining.remove(i);
+            } else if (!isMoreComing || !consumer.hasRoom() || (active != null && active != consumer)) {
+                draining.remove(i);
+                consumer.credit = 0;
+                consumer.endpoint().creditReturned(consumer, unused);
+            }
+        }
     }
 
     private boolean isAwaiting() {

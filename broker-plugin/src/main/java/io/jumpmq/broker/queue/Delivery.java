@@ -12,6 +12,18 @@ import io.jumpmq.broker.message.Message;
  * @param deliveryCount how often of these that was a failure
  */
 public record Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount) {
+    /** What is kept of it until it is settled. A body from another node is a copy, which would count nowhere. */
+    public Delivery keptFor(QueuePort queue) {
+        return queue.isHere()
+                ? this
+                : new Delivery(
+                        new Message(message.exchange(), message.routingKey(), message.header(), new byte[0]),
+                        position,
+                        attempt,
+                        acquiredCount,
+                        deliveryCount);
+    }
+
     /** Whether it was delivered before and came back. */
     public boolean redelivered() {
         return acquiredCount > 0;

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 public final class MessageQueue {
     private static final long NEVER = QueueEntry.NEVER;
 
+    /** What a log needs to find a message again. */
+    private static final int PLACE_BYTES = 16;
+
     private final String name;
     private final QueueOutput output;
     private final MessageLog log;
@@ -49,9 +52,9 @@ public final class MessageQueue {
     private boolean mayPageOut;
 
     /** Whether something is wanted from the log for which there is no room before the next {@link #tick}. */
-private boolean isLoadPutOff;
+    private boolean isLoadPutOff;
 
-private final Consumers consumers;
+    private final Consumers consumers;
 
     /** When {@code x-expires} has passed if nothing happens before. */
     private long unusedAtMillis;
@@ -77,7 +80,7 @@ private final Consumers consumers;
         this.ready = new ReadyMessages(settings.maxPriority());
         this.storage = new QueueStorage(log);
         this.deadLetters = new DeadLettering(output, log, storage, counters);
-        this.paging = new Paging(ready, log, storage);
+        this.paging = new Paging(ready, log, storage, output::keepBytes);
         this.consumers = new Consumers(settings.singleActiveConsumer());
         this.settings = settings;
         this.limits = new QueueLimits(settings);
@@ -98,7 +101,7 @@ private final Consumers consumers;
             return;
         }
         long position = Math.max(nextPosition, firstNewPosition);
-QueueEntry entry = new QueueEntry(message, position, limits.expiry(message, nowMillis), priorityOf(message));
+        QueueEntry entry = new QueueEntry(message, position, limits.expiry(message, nowMillis), priorityOf(message));
         if (wouldOverflow(entry)) {
             refuse(entry, ticket);
             return;
@@ -277,6 +280,7 @@ QueueEntry entry = new QueueEntry(message, position, limits.expiry(message, nowM
         while (ready.count() > 0) {
             storage.forget(ready.take());
         }
+        consumers.endDrains(false);
         return count;
     }
 
@@ -328,9 +332,11 @@ QueueEntry entry = new QueueEntry(message, position, limits.expiry(message, nowM
     }
 
     /** What is published gets no lower position than this. To be called before anything is. */
-public void publishFrom(long position) { firstNewPosition = Math.max(firstNewPosition, position); }
+    public void publishFrom(long position) {
+        firstNewPosition = Math.max(firstNewPosition, position);
+    }
 
-/** The position behind that of the last message; after a start, of the last that was left. */
+    /** The position behind that of the last message; after a start, of the last that was left. */
     public long nextPosition() {
         return nextPosition;
     }
@@ -443,18 +449,16 @@ public void publishFrom(long position) { firstNewPosition = Math.max(firstNewPos
     /**
      * This consumer may be delivered so many messages more.
      *
-     * @param drain what it cannot use now goes back, of earlier credit, too; else it stays until messages come
+     * @param drain what it cannot use for what is ready goes back, of earlier credit, too; else it stays until messages come
      */
     public void credit(QueueConsumer consumer, int count, boolean drain, long nowMillis) {
         consumer.wantsCredit = false;
         consumer.credit += count;
         consumers.resume(consumer);
-        deliverReady(nowMillis);
-        int unused = consumer.credit;
-        if (drain && unused > 0) {
-            consumer.credit = 0;
-            consumer.endpoint().creditReturned(consumer, unused);
+        if (drain) {
+            consumers.drain(consumer);
         }
+        deliverReady(nowMillis);
     }
 
     /** From now on a consumer needs credit for each delivery, or no longer does. */
@@ -508,8 +512,18 @@ public void publishFrom(long position) { firstNewPosition = Math.max(firstNewPos
         renewLease(nowMillis);
     }
 
+    /** Whether what {@link QueueOutput#unused} was told still holds. */
+    public boolean isUnused(UnusedReason reason) {
+        boolean hasExpired = unusedAtMillis == NEVER && settings.expiresMillis().isPresent();
+        return consumers.count() == 0 && !deleted && !moving && (reason != UnusedReason.EXPIRED || hasExpired);
+    }
+
     /** Does what is due. To be called at {@link #nextDeadline}, or later. */
-    public void tick(long nowMillis) { if (isLoadPutOff) { isLoadPutOff = false; dropOverflow(); }
+    public void tick(long nowMillis) {
+        if (isLoadPutOff) {
+            isLoadPutOff = false;
+            dropOverflow();
+        }
         dropExpired(nowMillis);
         if (unusedAtMillis <= nowMillis) {
             unusedAtMillis = NEVER;
@@ -524,7 +538,7 @@ public void publishFrom(long position) { firstNewPosition = Math.max(firstNewPos
     public long nextDeadline() {
         long ofQueue = Math.min(Math.min(unusedAtMillis, consumers.awaitedUntilMillis()), deadLetters.retryAtMillis());
         boolean waitsForHead = paging.isHeadComing() || ((isLoadPutOff || paging.isStopped()) && !ready.isHeadHere());
-return waitsForHead ? ofQueue : Math.min(ofQueue, ready.headExpiresAtMillis());
+        return waitsForHead ? ofQueue : Math.min(ofQueue, ready.headExpiresAtMillis());
     }
 
     public String name() {
@@ -563,6 +577,11 @@ return waitsForHead ? ofQueue : Math.min(ofQueue, ready.headExpiresAtMillis());
     /** Size of what they have beside their bodies; what several share counts for each. */
     public long heldHeaderBytes() {
         return storage.headerBytes();
+    }
+
+    /** What those take of memory that only the log has: their places in it, and large ones that are being loaded. */
+    public long pagedOutFootprint() {
+        return (long) ready.pagedOutCount() * PLACE_BYTES + paging.comingBytes();
     }
 
     /** Size of their bodies. */
@@ -706,7 +725,7 @@ return waitsForHead ? ofQueue : Math.min(ofQueue, ready.headExpiresAtMillis());
         while (limits.requireDrop(ready.count(), ready.bytes())) {
             if (!ready.isHeadHere()) {
                 load(); // Then it goes on.
-return;
+                return;
             }
             die(ready.take(), DeathReason.MAXLEN);
         }
@@ -721,7 +740,8 @@ return;
         }
         if (head == null && ready.headExpiresAtMillis() <= nowMillis) {
             loadUnlessHoarded(); // Then it goes on.
-} }
+        }
+    }
 
     private int priorityOf(Message message) {
         int highest = settings.maxPriority();
@@ -746,6 +766,7 @@ return;
             dropExpired(nowMillis);
         }
         readAhead();
+        consumers.endDrains(paging.isHeadComing());
     }
 
     // What only the log has.
@@ -813,25 +834,41 @@ return;
         if (ready.count() == 0 || ready.isHeadHere()) {
             return false;
         }
-        load(); return !paging.isStopped();
+        load();
+        return !paging.isStopped();
     }
 
     /** Loads on while there are consumers and little is left. */
     private void readAhead() {
         if (ready.pagedOutCount() > 0
                 && consumers.count() > 0
-                && (!ready.isHeadHere() || ready.frontBytes() < Paging.READ_AHEAD_BYTES / 2)
-                ) { loadUnlessHoarded(); } }
+                && (!ready.isHeadHere() || ready.frontBytes() < paging.loadBytes() / 2)) {
+            loadUnlessHoarded();
+        }
+    }
 
-/** Not while memory is full of what consumers do not acknowledge. */
-private void loadUnlessHoarded() {
-if (unacked.bytes() + storage.headerBytes() < Paging.READ_AHEAD_BYTES || output.mayLoad()) { load(); } else { isLoadPutOff = true; }
-}
+    /** Whether nothing more is loaded for who acknowledges: memory is full, and with the next message they would hold more than a little. */
+    public boolean isHoarded() {
+        return unacked.bytes() + storage.headerBytes() + paging.nextBytes() >= Paging.READ_AHEAD_BYTES
+                && !output.mayLoad();
+    }
 
-/** All that is loaded may die, and the log is read faster than dead letters are written. */
-private void load() {
-if (output.takesDeadLetters()) { paging.load(); } else { isLoadPutOff = true; }
-}
+    private void loadUnlessHoarded() {
+        if (isHoarded()) {
+            isLoadPutOff = true;
+        } else {
+            load();
+        }
+    }
+
+    /** All that is loaded may die, and the log is read faster than dead letters are written. */
+    private void load() {
+        if (output.takesDeadLetters()) {
+            paging.load();
+        } else {
+            isLoadPutOff = true;
+        }
+    }
 
     /** What {@link MessageLog#load} was asked for. */
     public void loaded(LogListener.Loaded loaded, long nowMillis) {

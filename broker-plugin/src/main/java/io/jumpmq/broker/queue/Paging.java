@@ -3,13 +3,14 @@ package io.jumpmq.broker.queue;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * What of the ready messages only the log has: what was paged out, and what is there from before a restart. It is loaded part
  * by part when its turn comes.
  */
 final class Paging {
-    /** How much is loaded at a time. */
+    /** How much is loaded at a time, at most; or one message. */
     static final int READ_AHEAD_BYTES = 1 << 20;
 
     private static final int READ_AHEAD_MESSAGES = 4096;
@@ -17,6 +18,7 @@ final class Paging {
     private final ReadyMessages ready;
     private final MessageLog log;
     private final QueueStorage storage;
+    private final LongSupplier keepBytes;
 
     private boolean loading;
 
@@ -28,10 +30,12 @@ final class Paging {
 
     private boolean stopped;
 
-    Paging(ReadyMessages ready, MessageLog log, QueueStorage storage) {
+    /** @param keepBytes {@link QueueOutput#keepBytes} */
+    Paging(ReadyMessages ready, MessageLog log, QueueStorage storage, LongSupplier keepBytes) {
         this.ready = ready;
         this.log = log;
         this.storage = storage;
+        this.keepBytes = keepBytes;
     }
 
     /** Whether nothing is delivered any more, for the next one cannot be read. */
@@ -42,6 +46,21 @@ final class Paging {
     /** Whether the head is on its way from the log. */
     boolean isHeadComing() {
         return loading && !ready.isHeadHere();
+    }
+
+    /** How much is loaded at a time: so little that it can stay. */
+    int loadBytes() {
+        return (int) Math.max(1, Math.min(READ_AHEAD_BYTES, keepBytes.getAsLong() / 2));
+    }
+
+    /** What the next message's body may be expected to take. */
+    long nextBytes() {
+        return (ready.bytes() - ready.heldBytes()) / Math.max(1, ready.pagedOutCount());
+    }
+
+    /** What is on its way from the log, if its messages are larger than loads are meant to be. */
+    long comingBytes() {
+        return loading && nextBytes() > READ_AHEAD_BYTES ? nextBytes() : 0;
     }
 
     /** The log has these, from before a restart. */
@@ -72,7 +91,7 @@ final class Paging {
     private void load(int maxMessages) {
         if (!loading && !stopped && ready.pagedOutCount() > 0) {
             loading = true;
-            log.load(ready.pagedOutFrom(), Math.min(maxMessages, ready.pagedOutRun()), READ_AHEAD_BYTES, loadTicket);
+            log.load(ready.pagedOutFrom(), Math.min(maxMessages, ready.pagedOutRun()), loadBytes(), loadTicket);
         }
     }
 

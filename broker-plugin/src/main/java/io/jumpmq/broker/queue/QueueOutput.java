@@ -25,9 +25,16 @@ public interface QueueOutput {
         return true;
     }
 
-    /** Whether dead letters get away as fast as they come, so that more messages may be loaded. If not, as for {@link #mayLoad}. */
-default boolean takesDeadLetters() { return true; }
+    /** How much of what is ready the queue may keep in memory now; more would be paged out again. */
+    default long keepBytes() {
+        return Long.MAX_VALUE;
+    }
 
-/** The queue should be deleted. Said once each time it falls out of use; it works on until it is deleted. */
+    /** Whether dead letters get away as fast as they come, so that more messages may be loaded. If not, as for {@link #mayLoad}. */
+    default boolean takesDeadLetters() {
+        return true;
+    }
+
+    /** The queue should be deleted. Said once each time it falls out of use; it works on until it is deleted. */
     void unused(UnusedReason reason);
 }

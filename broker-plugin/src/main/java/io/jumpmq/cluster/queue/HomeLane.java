@@ -64,7 +64,7 @@ final class HomeLane implements LaneHandler {
         this.link = link;
         this.home = link.home();
         this.loop = link.loop();
-        this.outbox = new Outbox(loop, this::writeAcknowledged);
+        this.outbox = new Outbox(loop, this::endTurn);
         this.inbox = new Inbox(home.self());
         this.reader = new MessageReader(home.formats());
         this.publishes = new SentPublishes(home, loop);
@@ -208,6 +208,11 @@ final class HomeLane implements LaneHandler {
         Numbers.SETTLEMENTS.write(out, how);
         runsOf(settled).write(out);
         outbox.end();
+    }
+
+    private void endTurn() {
+        writeAcknowledged();
+        publishes.endTurn();
     }
 
     private void writeAcknowledged() {

@@ -180,6 +180,10 @@ final class HostedDeliveries {
         writer.write(out, delivery.message());
     }
 
+    void endTurn() {
+        writer.endTurn();
+    }
+
     void annotate(long tag, MessageHeader header) {
         Held delivery = held.take(tag);
         if (delivery != null) {

@@ -15,6 +15,7 @@ final class MessageReader {
     private String exchange = "";
     private byte[] key = {};
     private @Nullable MessageHeader header;
+    private byte @Nullable [] kept;
 
     /** One for messages of these formats. */
     MessageReader(List<MessageFormat> formats) {
@@ -34,7 +35,17 @@ final class MessageReader {
             read = format(in.readByte()).header(bytes(in));
             header = read;
         }
-        return new Message(exchange, key, read, bytes(in));
+        byte[] body = body(in);
+        kept = (same & MessageWriter.KEEP_BODY) == 0 ? null : body;
+        return new Message(exchange, key, read, body);
+    }
+
+    private byte[] body(ByteBuf in) {
+        if (kept == null || in.getInt(in.readerIndex()) != MessageWriter.KEPT_BODY) {
+            return bytes(in);
+        }
+        in.skipBytes(Integer.BYTES);
+        return kept;
     }
 
     private MessageFormat format(int number) {

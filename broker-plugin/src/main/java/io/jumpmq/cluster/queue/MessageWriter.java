@@ -14,15 +14,31 @@ final class MessageWriter {
     static final int SAME_KEY = 2;
     static final int SAME_HEADER = 4;
 
+    /** The reader is to keep this body: the next message may have {@link #KEPT_BODY} for its length. */
+    static final int KEEP_BODY = 8;
+
+    static final int KEPT_BODY = -1;
+
+    /** A body that goes to many queues is kept from so much of its copies on: what is kept takes memory until the next message. */
+    private static final int MAX_COPIES_BYTES = 1 << 20;
+
     private String exchange = "";
     private byte[] key = {};
     private @Nullable MessageHeader header;
+    private byte @Nullable [] body;
+    private long copiesBytes;
 
     void write(ByteBuf out, Message message) {
         boolean sameExchange = message.exchange().equals(exchange);
         boolean sameKey = Arrays.equals(message.routingKey(), key);
         boolean sameHeader = isSame(message.header());
-        out.writeByte((sameExchange ? SAME_EXCHANGE : 0) | (sameKey ? SAME_KEY : 0) | (sameHeader ? SAME_HEADER : 0));
+        boolean isKept = message.body() == body && copiesBytes >= MAX_COPIES_BYTES;
+        copiesBytes = message.body() == body ? copiesBytes + message.bodyBytes() : 0;
+        body = message.body();
+        out.writeByte((copiesBytes >= MAX_COPIES_BYTES ? KEEP_BODY : 0)
+                | (sameExchange ? SAME_EXCHANGE : 0)
+                | (sameKey ? SAME_KEY : 0)
+                | (sameHeader ? SAME_HEADER : 0));
         if (!sameExchange) {
             exchange = message.exchange();
             write(out, exchange.getBytes(UTF_8));
@@ -36,7 +52,16 @@ final class MessageWriter {
             out.writeByte(message.header().format().number());
             write(out, message.header().encoded());
         }
-        write(out, message.body());
+        if (isKept) {
+            out.writeInt(KEPT_BODY);
+        } else {
+            write(out, message.body());
+        }
+    }
+
+    /** Lets go of the last body. */
+    void endTurn() {
+        body = null;
     }
 
     private boolean isSame(MessageHeader next) {

@@ -35,6 +35,9 @@ final class Outbox {
     /** Where the order that is being written begins; -1: none is. */
     private int order = -1;
 
+    /** Records that were begun and not ended. One stays so if there was no memory for it; what follows would be taken for its rest. */
+    private int unfinished;
+
     private boolean isDue;
     private boolean isClosed;
     private long batches;
@@ -77,6 +80,7 @@ final class Outbox {
     }
 
     private ByteBuf begin() {
+        unfinished++;
         if (isClosed) {
             return Unpooled.buffer(); // Nobody reads it.
         }
@@ -91,6 +95,7 @@ final class Outbox {
     }
 
     void end() {
+        unfinished--;
         if (batch != null) {
             if (order >= 0) {
                 batch.setInt(order, batch.writerIndex() - order - Integer.BYTES);
@@ -144,6 +149,11 @@ final class Outbox {
     private void send() {
         ByteBuf buffer = batch;
         Lane to = lane;
+        if (to != null && unfinished > 0) {
+            close();
+            loop.atTurnEnd(() -> to.close("there was no memory for what was to be sent"));
+            return;
+        }
         if (to == null || buffer == null) {
             return;
         }

@@ -53,14 +53,15 @@ final class QueueHost implements LaneHandler {
         this.closed = closed;
         this.broker = broker;
         this.loop = loop;
-        this.outbox = new Outbox(loop, this::writeAnswers);
+        this.outbox = new Outbox(loop, this::endTurn);
         this.inbox = new Inbox(broker.incarnation());
         this.publishes = new HostedPublishes(broker, node, loop, outbox, formats);
         this.deliveries = new HostedDeliveries(loop, outbox);
     }
 
-    private void writeAnswers() {
+    private void endTurn() {
         publishes.writeAnswers();
+        deliveries.endTurn();
     }
 
     @Override

@@ -87,6 +87,10 @@ final class SentPublishes {
         count(out.writerIndex() - start);
     }
 
+    void endTurn() {
+        writer.endTurn();
+    }
+
     private void count(int bytes) {
         if (marks.isEmpty() || marks.getLast().millis != loop.nowMillis()) {
             marks.add(new Mark(sentBytes, loop.nowMillis()));

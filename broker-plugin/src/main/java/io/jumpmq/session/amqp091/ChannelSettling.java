@@ -64,7 +64,7 @@ final class ChannelSettling {
     long hold(Unacked.Source source, Delivery delivery) {
         long now = loop.nowMillis();
         timeouts.delivered(source.queueRecord(), now);
-        return unacked.add(new Unacked(source, delivery, now));
+        return unacked.add(new Unacked(source, delivery.keptFor(source.queue()), now));
     }
 
     /** Keeps a delivery again that a transaction was to settle. */

@@ -298,7 +298,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         if (terms.noAck()) {
             out.settle();
         } else {
-            out.setContext(new Unsettled(delivery, loop.nowMillis()));
+            out.setContext(new Unsettled(delivery.keptFor(queue), loop.nowMillis()));
             link.advance();
         }
         wrote(message.footprint());

@@ -1,8 +1,8 @@
 package io.jumpmq.broker.queue;
 
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -63,22 +63,23 @@ class AtLeastOnceTest {
     }
 
     @Test
-void noneOvertakesOneThatIsBeingLoaded() {
-PendingDeadLetters pending = new PendingDeadLetters();
-pending.recovered(new PendingDeadLetters.PagedOut(0, 1));
-pending.add(rejected("later").get(0), DeathReason.REJECTED);
-List<PendingDeadLetters.Dead> sent = new ArrayList<>();
-List<Integer> tickets = new ArrayList<>();
+    void noneOvertakesOneThatIsBeingLoaded() {
+        PendingDeadLetters pending = new PendingDeadLetters();
+        pending.recovered(new PendingDeadLetters.PagedOut(0, 1));
+        pending.add(rejected("later").get(0), DeathReason.REJECTED);
+        List<PendingDeadLetters.Dead> sent = new ArrayList<>();
+        List<Integer> tickets = new ArrayList<>();
 
-pending.send(sent::add, (dead, ticket) -> tickets.add(ticket));
-assertThat(sent).isEmpty();
+        pending.send(sent::add, (dead, ticket) -> tickets.add(ticket));
+        assertThat(sent).isEmpty();
 
-pending.arrived(tickets.get(0));
-pending.send(sent::add, (dead, ticket) -> tickets.add(ticket));
-assertThat(sent).hasSize(1);
-}
+        pending.arrived(tickets.get(0));
+        pending.send(sent::add, (dead, ticket) -> tickets.add(ticket));
+        assertThat(sent).hasSize(1);
+    }
 
-@Test void noMoreThanSomeAreUnderWayAndTheOldestComeFirst() {
+    @Test
+    void noMoreThanSomeAreUnderWayAndTheOldestComeFirst() {
         String[] bodies = IntStream.range(0, 100).mapToObj(i -> "m" + i).toArray(String[]::new);
         List<QueueEntry> entries = rejected(bodies);
         assertThat(sent()).hasSize(PendingDeadLetters.MAX_UNDER_WAY);

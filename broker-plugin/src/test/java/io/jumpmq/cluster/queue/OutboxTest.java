@@ -17,6 +17,7 @@ import io.jumpmq.simulation.Simulation;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -43,6 +44,7 @@ class OutboxTest {
     private final class TestLane implements Lane {
         private final Incarnation peer;
         private int room;
+        private boolean isClosed;
 
         TestLane(Incarnation peer, int room) {
             this.peer = peer;
@@ -78,7 +80,9 @@ class OutboxTest {
         }
 
         @Override
-        public void close(String reason) {}
+        public void close(String reason) {
+            isClosed = true;
+        }
     }
 
     private void write(long subject, byte[] content) {
@@ -131,6 +135,38 @@ class OutboxTest {
         Inbox inbox = new Inbox(RECEIVER);
         assertThatThrownBy(() -> inbox.receive(sent.element())).hasMessageContaining("batch 2 has come where 1 was to");
         lost.release();
+    }
+
+    @Test
+    void aRecordThatWasNotFinishedEndsTheLaneAndIsNotSent() {
+        TestLane lane = new TestLane(RECEIVER, 9);
+
+        loop.run(() -> {
+            outbox.open(lane);
+            outbox.begin(Order.PUBLISH, 1).writeInt(1_000);
+            write(2, new byte[1_000]);
+        });
+
+        assertThat(sent).isEmpty();
+        assertThat(lane.isClosed).isTrue();
+    }
+
+    @Test
+    void aBodyForManyQueuesTravelsAFewTimes() {
+        MessageWriter writer = new MessageWriter();
+        MessageReader reader = new MessageReader(List.of(BasicFormat.INSTANCE));
+        ByteBuf wire = Unpooled.buffer();
+        for (int bytes : new int[] {600_000, 700_000, 1}) {
+            Message message =
+                    new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[bytes]);
+            for (int queue = 0; queue < 20; queue++) {
+                writer.write(wire, message);
+                assertThat(reader.read(wire).bodyBytes()).isEqualTo(bytes);
+            }
+        }
+
+        assertThat(wire.isReadable()).isFalse();
+        assertThat(wire.writerIndex()).isLessThan(4_000_000);
     }
 
     private long declare() {
