@@ -18,7 +18,7 @@ record Answer(int status, @Nullable Object document, Map<String, String> headers
 
     /** A document that writes itself, once, and so learns whether there was memory for it. */
     interface Writer {
-        /** @throws HttpError to be answered in its place */
+        /** Writes JSON, or throws the {@link HttpError} to be answered in its place. */
         void write(OutputStream into);
     }
 

@@ -86,7 +86,7 @@ public final class Simulation {
             if (delayMillis <= 0) {
                 execute(task);
             } else if (!gone) {
-                timers.add(new Timer(nowMillis + delayMillis, asked++, this, task));
+                timers.add(new Timer(Math.addExact(nowMillis, delayMillis), asked++, this, task));
             }
         }
 
