@@ -217,6 +217,7 @@ final class RunningBroker implements AutoCloseable {
                 store == null ? MessageStore.VOLATILE : store,
                 cluster == null ? QueuePlacement.HERE : cluster.placement());
         whole.set(broker);
+        broker.suspendExpiry();
         broker.traceIn(formats(settings).get(0));
         broker.awaitAll(settings.cluster != null && settings.cluster.awaitsAll());
         broker.spreadQueues(settings.cluster != null && settings.cluster.spreadsQueues());
@@ -408,6 +409,7 @@ final class RunningBroker implements AutoCloseable {
         for (Listener listener : wanted) {
             listeners.add(listener.at(server.listen(listener.address(), listener.tls())));
         }
+        node.broker().resumeExpiry();
     }
 
     private void serveOrPause(boolean hasQuorum) {
@@ -505,6 +507,7 @@ final class RunningBroker implements AutoCloseable {
     @Override
     public void close() {
         alarms.close();
+        node.broker().suspendExpiry();
         stop("The connections", server::close);
         if (!loops.settle(STOP_HOPS, STOP_MILLIS)) {
             LOG.warn("The broker is too busy to wait until all that clients have sent is done");

@@ -67,6 +67,7 @@ public final class Broker implements CatalogObserver {
     private final Map<Long, LocalQueue> localQueues = new ConcurrentHashMap<>();
 
     private volatile long newestQueue;
+    private volatile boolean isExpirySuspended;
 
     private final Tally vhostConnections = new Tally();
     private final Tally userConnections = new Tally();
@@ -417,6 +418,21 @@ public final class Broker implements CatalogObserver {
     /** The highest id of a queue that the catalog of this node has had. Any thread. */
     public long newestQueue() {
         return newestQueue;
+    }
+
+    /** No client can come until {@link #resumeExpiry}, so no queue is to expire for want of one. Any thread. */
+    public void suspendExpiry() {
+        isExpirySuspended = true;
+    }
+
+    /** Each queue's {@code x-expires} counts from now. Any thread. */
+    public void resumeExpiry() {
+        isExpirySuspended = false;
+        localQueues.values().forEach(LocalQueue::renewLease);
+    }
+
+    boolean isExpirySuspended() {
+        return isExpirySuspended;
     }
 
     /** Has all queues that run here page out what they can: memory is short. Any thread. */

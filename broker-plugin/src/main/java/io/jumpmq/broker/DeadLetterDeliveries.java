@@ -12,6 +12,8 @@ import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.QueueStat;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Map;
@@ -49,11 +51,13 @@ final class DeadLetterDeliveries {
     /** What those take that have no answer yet. */
     private long openBytes;
 
-    /** A queue that was sent one while its node could take no more; transient ones are answered all the same. */
-    private @Nullable QueuePort congested;
+    /** The last queue that was sent one; of those whose nodes could take no more, if there were any. */
+    private @Nullable QueuePort lastTarget;
 
-    /** What was sent to such queues. */
+    /** What was sent to such nodes, which answer for transient ones all the same. */
     private long aheadBytes;
+
+    private boolean isAsking;
 
     DeadLetterDeliveries(Broker broker, QueueRecord source, Loop home, Sender sender) {
         this.broker = broker;
@@ -96,8 +100,10 @@ final class DeadLetterDeliveries {
 
     private void sendTo(QueuePort target, Message message, Publication.Settlement settlement) {
         if (broker.congestionAt(target) != null) {
-            congested = target;
+            lastTarget = target;
             aheadBytes += message.footprint();
+        } else if (aheadBytes == 0) {
+            lastTarget = target;
         }
         long bytes = (target.isHere() ? 1L : 2L) * message.footprint(); // A link has an encoded copy.
         hold(bytes);
@@ -113,19 +119,38 @@ final class DeadLetterDeliveries {
     }
 
     /**
-     * Whether no more should come for now.
+     * Whether no more should come for now. An alarm may end only when messages are consumed, so it holds up nobody who waits for some: neither
+     * at this queue, until memory is overdrawn, nor at that of its dead letters.
      *
-     * @param isConsumed whether clients wait for the queue's messages: it may be they who end an alarm, so it holds them up only once memory is overdrawn
+     * @param isAwaited whether somebody waits for this queue's messages
      */
-    boolean areBehind(boolean isConsumed) {
-        HomeCongestion there = congested == null ? null : broker.congestionAt(congested);
-        if (there == null) {
-            congested = null;
+    boolean areBehind(boolean isAwaited) {
+        QueuePort target = lastTarget;
+        HomeCongestion there = target == null ? null : broker.congestionAt(target);
+        if (target == null || there == null) {
             aheadBytes = 0;
-        } else if (aheadBytes > MAX_AHEAD_BYTES && (!isConsumed || there.alarm().isEmpty() || memory.isOverdrawn())) {
-            return true;
+        } else if (!there.alarm().isEmpty()) {
+            if (isAwaited && !memory.isOverdrawn()) {
+                return false;
+            }
+            goOnWhenEmptied(target);
         }
-        return openBytes > WINDOW_BYTES;
+        return aheadBytes > MAX_AHEAD_BYTES || openBytes > WINDOW_BYTES;
+    }
+
+    private void goOnWhenEmptied(QueuePort target) {
+        if (isAsking || aheadBytes <= MAX_AHEAD_BYTES) {
+            return;
+        }
+        isAsking = true;
+        target.stat(home, reply -> {
+            isAsking = false;
+            if (reply instanceof QueueReply.Answered<QueueStat> stat
+                    && stat.value().ready() == 0
+                    && target.figures().unacknowledgedBytes() <= WINDOW_BYTES) {
+                aheadBytes = 0;
+            }
+        });
     }
 
     /** A dead letter is safe, or given up. */

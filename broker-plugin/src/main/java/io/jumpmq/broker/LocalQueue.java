@@ -443,6 +443,11 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         });
     }
 
+    /** Its {@code x-expires} counts from now. Any thread. */
+    void renewLease() {
+        home.submit(run, () -> core.touch(home.nowMillis()));
+    }
+
     /** Memory is short. Any thread. */
     void pageOut() {
         home.submit(run, () -> core.pageOut(0));
@@ -574,12 +579,13 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public boolean mayLoad() {
-        return orLoadLater(!broker.memory().isOverdrawn());
+        MemoryBudget memory = broker.memory();
+        return orLoadLater(core.unacknowledged() == 0 ? !memory.isExhausted() : !memory.isOverdrawn());
     }
 
     @Override
     public boolean takesDeadLetters() {
-        return orLoadLater(!deliveries.areBehind(core.consumers() > 0 || !gets.isEmpty()));
+        return orLoadLater(!deliveries.areBehind(core.consumers() > 0 || !gets.isEmpty() || departure != null));
     }
 
     @Override
@@ -627,6 +633,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public void unused(UnusedReason reason) {
+        if (reason == UnusedReason.EXPIRED && broker.isExpirySuspended()) {
+            return;
+        }
         Runnable tell = whenDeleted;
         whenDeleted = null;
         broker.deleteUnused(home, queue, isDeleted -> {

@@ -36,7 +36,7 @@ public final class MemoryBudget {
         this.spent = limitBytes == 0;
         this.onSpent = onSpent;
         this.connections = new ConnectionMemory(connectionBytes, this);
-        this.keepBytes = atHandBytes() / 2;
+        this.keepBytes = keepBytes(0, limitBytes);
     }
 
     /** What connections hold of it. */
@@ -68,7 +68,7 @@ public final class MemoryBudget {
         boolean before = spent;
         long limit = limitBytes;
         boolean now = held > limit || limit == 0 || (before && held >= limit - limit / 10);
-        long keep = held > atHandBytes() ? Math.min(SOME_BYTES, limit / 8) : atHandBytes() / 2;
+        long keep = keepBytes(held, limit);
         if (keep != keepBytes) {
             keepBytes = keep;
         }
@@ -99,6 +99,14 @@ public final class MemoryBudget {
         return keepBytes;
     }
 
+    private long keepBytes(long held, long limit) {
+        if (limit == 0) {
+            return SOME_BYTES; // Publishers are stopped so that queues drain, which they should not do a message at a
+            // time.
+        }
+        return held > atHandBytes() ? Math.min(SOME_BYTES, limit / 8) : atHandBytes() / 2;
+    }
+
     /** Whether publishers have to wait. Any thread. */
     public boolean isSpent() {
         return spent;
@@ -107,6 +115,11 @@ public final class MemoryBudget {
     /** Whether so much is held that nothing should be loaded for consumers who do not acknowledge. Any thread. */
     boolean isOverdrawn() {
         return heldBytes.get() > limitBytes + connections.limitBytes();
+    }
+
+    /** Whether so much is held that no large message should be loaded for anybody. Any thread. */
+    boolean isExhausted() {
+        return heldBytes.get() > limitBytes + connections.limitBytes() * 3 / 2;
     }
 
     /** What queues and connections hold, as far as they have told. Any thread. */

@@ -18,6 +18,7 @@ import io.jumpmq.broker.queue.QueueUnreachableException;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -52,7 +53,7 @@ public final class OperatorChannel {
 
     /**
      * Publishes a user's message. Completed when every queue has it or has refused it: with whether there was one;
-     * exceptionally with a {@link QueueUnreachableException} when one cannot be reached.
+     * exceptionally with a {@link QueueUnreachableException} when one cannot be reached, and with an {@link AmqpException} when one is full.
      */
     public CompletableFuture<Boolean> publish(
             VirtualHost vhost, ExchangeRecord exchange, Message message, String user) {
@@ -61,6 +62,8 @@ public final class OperatorChannel {
             boolean routed = publish(publisher(vhost), vhost, exchange, message, user, (settled, outcome) -> {
                 if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
                     done.completeExceptionally(new QueueUnreachableException("a queue behind " + exchange));
+                } else if (outcome == PublishOutcome.REFUSED) {
+                    done.completeExceptionally(new AmqpException(ReplyCode.PRECONDITION_FAILED, whyNot(outcome)));
                 } else {
                     done.complete(true);
                 }
@@ -149,7 +152,7 @@ public final class OperatorChannel {
     }
 
     private void putBack(Source queue, Delivery delivery, Move.Outcome outcome, CompletableFuture<Move.Outcome> done) {
-        queue.port.settle(home, Settlement.REQUEUE, delivery);
+        queue.port.settle(home, Settlement.RELEASE, delivery);
         end(queue, outcome, done);
     }
 

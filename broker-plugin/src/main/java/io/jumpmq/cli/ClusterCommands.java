@@ -255,6 +255,10 @@ final class ClusterCommands {
             text.append("  '" + queue.path("name").asText() + "' in virtual host '"
                     + queue.path("vhost").asText() + "'\n");
         }
+        for (JsonNode queue : all.path("moving_queues")) {
+            text.append("Queue '" + queue.path("name").asText() + "' in virtual host '"
+                    + queue.path("vhost").asText() + "' is moving, and loses the messages that are there.\n");
+        }
         for (JsonNode ring : all.path("rings")) {
             text.append(String.format(
                     Locale.ROOT,

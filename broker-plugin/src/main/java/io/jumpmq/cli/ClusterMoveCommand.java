@@ -67,6 +67,10 @@ final class ClusterMoveCommand implements Callable<Integer> {
         progress("");
         boolean isDone = !document.path("move").isObject();
         String home = document.path("node").asText();
+        if (!home.equals(to)) {
+            throw new RefusedException("queue '" + name + "' is on node " + home + ": node " + to
+                    + " was forgotten meanwhile, or somebody has moved it on");
+        }
         double seconds = (System.nanoTime() - begun) / NANOS;
         console.print(
                 format == Format.json

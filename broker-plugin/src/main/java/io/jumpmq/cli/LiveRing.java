@@ -90,11 +90,14 @@ final class LiveRing {
 
     /** How many messages a queue has, ready and unacknowledged. */
     long messages(String queue) {
-        JsonNode told =
-                get("queue", queue, ManagementClient.path("queues", vhost, queue) + "?columns=messages,state,node");
+        JsonNode told = get(
+                "queue", queue, ManagementClient.path("queues", vhost, queue) + "?columns=messages,state,node,move");
         if (told.path("state").asText().equals("down")) {
             throw new RefusedException("nobody knows what queue '" + queue + "' has, for its node "
                     + told.path("node").asText() + " is down: try again when it is back");
+        } else if (told.path("move").isObject()) {
+            throw new RefusedException(
+                    "queue '" + queue + "' is moving: try again when 'jumpmq cluster status' no longer lists it");
         }
         return told.path("messages").asLong();
     }

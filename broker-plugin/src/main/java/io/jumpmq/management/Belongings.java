@@ -3,6 +3,7 @@ package io.jumpmq.management;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What goes with a node that the others forget: queues at home there, the bindings that lead to them, their shares of rings. */
@@ -27,9 +29,7 @@ record Belongings(NodeId home) {
         List<Map<String, Object>> rings = new ArrayList<>();
         long bindings = 0;
         for (VirtualHost vhost : catalog.vhosts()) {
-            vhost.queues().stream()
-                    .filter(this::has)
-                    .forEach(queue -> queues.add(Map.of("vhost", queue.vhost(), "name", queue.name())));
+            vhost.queues().stream().filter(this::has).forEach(queue -> queues.add(named(queue)));
             bindings += catalog.bindings(vhost).stream()
                     .filter(binding ->
                             binding.kind() == DestinationKind.QUEUE && has(vhost.queue(binding.destination())))
@@ -41,6 +41,9 @@ record Belongings(NodeId home) {
             }
         }
         Map<String, Object> map = new LinkedHashMap<>();
+        map.put(
+                "moving_queues",
+                moving(catalog).limit(MAX_SHOWN).map(Belongings::named).toList());
         map.put("queue_count", queues.size());
         map.put("binding_count", bindings);
         map.put("rings", rings);
@@ -48,8 +51,28 @@ record Belongings(NodeId home) {
         return map;
     }
 
+    /** Those that move to it or from it. They stay, without the messages that are there. */
+    Stream<QueueRecord> moving(Catalog catalog) {
+        return catalog.vhosts().stream()
+                .flatMap(vhost -> vhost.queues().stream())
+                .filter(this::movesHereOrAway);
+    }
+
+    private boolean movesHereOrAway(QueueRecord queue) {
+        QueueMove move = queue.move();
+        return move != null
+                && (queue.home().node().equals(home)
+                        || move.from().node().node().equals(home));
+    }
+
+    private static Map<String, Object> named(QueueRecord queue) {
+        return Map.of("vhost", queue.vhost(), "name", queue.name());
+    }
+
     private boolean has(@Nullable Destination destination) {
-        return destination instanceof QueueRecord queue && queue.home().node().equals(home);
+        return destination instanceof QueueRecord queue
+                && queue.move() == null
+                && queue.home().node().equals(home);
     }
 
     private void addShare(List<Map<String, Object>> rings, ExchangeRecord exchange, RingState<RingMember> state) {

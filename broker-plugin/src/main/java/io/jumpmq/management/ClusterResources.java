@@ -67,12 +67,23 @@ final class ClusterResources {
                     "node '" + gone.name()
                             + "' is up, and would go on serving clients by what it knows: have it leave ('jumpmq cluster leave', asked of it), or stop it first");
         }
+        if (gone.id().equals(cluster.self())) {
+            requireNoMoves();
+        }
         LOG.info("user '{}' has the cluster forget node '{}'", call.user().name(), gone.name());
         Call.await(cluster.forget(gone.id()));
         if (gone.id().equals(cluster.self())) {
             control.stop();
         }
         return Answer.done();
+    }
+
+    private void requireNoMoves() {
+        new Belongings(cluster.self()).moving(node.broker().catalog()).findAny().ifPresent(queue -> {
+            throw HttpError.badRequest(
+                    queue
+                            + " is moving, and would lose the messages that are on this node: wait until 'jumpmq cluster status' no longer lists it");
+        });
     }
 
     private Answer transfer(Call call) {

@@ -25,7 +25,17 @@ final class HomeResources {
     }
 
     void addTo(Routes routes) {
-        routes.put("/queues/{vhost}/{name}/home", Call::requireAdministrator, this::move);
+        routes.put("/queues/{vhost}/{name}/home", Call::requireAdministrator, this::move)
+                .post("/rebalance/queues", Call::requireAdministrator, call -> rebalance());
+    }
+
+    /** One node is balanced. */
+    private Answer rebalance() {
+        if (node.cluster().members().size() > 1) {
+            throw HttpError.badRequest(
+                    "queues are not rebalanced all at once: move each with 'jumpmq cluster move QUEUE NODE'");
+        }
+        return Answer.done();
     }
 
     private Answer move(Call call) {

@@ -73,8 +73,7 @@ final class QueueResources {
                 .post(
                         "/queues/{vhost}/{name}/actions",
                         call -> queue(call, call.vhost(), Operation.CONFIGURE),
-                        QueueResources::act)
-                .post("/rebalance/queues", Call::requireAdministrator, call -> Answer.done()); // One node: balanced.
+                        QueueResources::act);
     }
 
     private Answer list(Call call, List<VirtualHost> vhosts) {
@@ -142,9 +141,10 @@ final class QueueResources {
         QueueStat stat = Call.await(channel.stat(List.of(queue))).get(queue.id());
         if (stat == null) {
             throw new QueueUnreachableException(queue);
-        } else if (call.asks("if-empty") && stat.ready() + stat.dead() > 0) {
-            throw HttpError.badRequest(queue + " not empty");
-        } else if (call.asks("if-unused") && stat.consumers() > 0) {
+        } else if (call.asks("if-empty")) {
+            queue.requireEmpty(stat);
+        }
+        if (call.asks("if-unused") && stat.consumers() > 0) {
             throw HttpError.badRequest(queue + " in use");
         }
         call.carryOut(new Command.DeleteQueue(vhost.name(), queue.name(), queue.id()));

@@ -59,7 +59,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private final Connections open;
     private final SocketCounters counters;
     private final Runnable flush = this::flush;
-    private final Runnable tick = () -> run(this::tick);
+    private final Runnable tick = this::tick;
 
     private @Nullable ChannelHandlerContext context;
     private @Nullable Connection connection;
@@ -137,6 +137,10 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     }
 
     private void tick() {
+        run(this::onTick);
+    }
+
+    private void onTick() {
         ChannelHandlerContext ctx = context;
         if (connection != null) {
             connection.onTick(loop.nowMillis());

@@ -123,6 +123,35 @@ class BacklogTest {
                 () -> figures(target, "dead").ready() == MESSAGES);
     }
 
+    @ParameterizedTest(name = "on the same node: {0}")
+    @ValueSource(booleans = {false, true})
+    void anAlarmKeepsNoDeadLettersFromWhoWaitsForThem(boolean isLocal) {
+        ClusteredNode target = isLocal ? home : other;
+        fillToExpireInto(target);
+        connect(target)
+                .send(CHANNEL, new Method.BasicConsume("dead", "c", false, true, false, false, FieldTable.EMPTY));
+
+        memory(target).limit(0);
+
+        cluster.await(
+                "all dead letters",
+                PATIENCE_MILLIS,
+                () -> figures(target, "dead").counters().deliveredNoAck() == MESSAGES);
+    }
+
+    @Test
+    void aQueueDoesNotExpireBeforeClientsCanCome() {
+        declare(home, "q", Map.of("x-expires", 5_000));
+        home.broker().broker().suspendExpiry();
+        cluster.run(8_000);
+
+        home.broker().broker().resumeExpiry();
+        cluster.run(4_000);
+
+        assertThat(home.broker().vhost().queue("q")).isNotNull();
+        cluster.await("it is gone", 2_000, () -> home.broker().vhost().queue("q") == null);
+    }
+
     @Test
     void whatExpiresIsNotLoadedFasterThanItIsSentOn() {
         fillToExpireInto(other);

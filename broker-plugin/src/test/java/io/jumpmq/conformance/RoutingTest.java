@@ -390,6 +390,18 @@ class RoutingTest {
     }
 
     @Test
+    void aQueueThatWasReachedAnotherWayStillCountsAsARoute() throws Exception {
+        String alternate = broker.exchange("fanout");
+        String inner = broker.exchange("fanout", Map.of("alternate-exchange", alternate));
+        String outer = broker.exchange("fanout");
+        List<String> queues = List.of(broker.bound(outer, ""), broker.bound(alternate, ""));
+        broker.channel().queueBind(queues.get(0), inner, "");
+        broker.channel().exchangeBind(inner, outer, "");
+
+        assertThat(reached(outer, "k", queues)).containsExactly(true, false);
+    }
+
+    @Test
     void alternateExchangesFollowEachOther() throws Exception {
         String last = broker.exchange("fanout");
         String second = broker.exchange("direct", Map.of("alternate-exchange", last));

@@ -109,6 +109,42 @@ class ClusterOperationsTest {
         channels.get(node).waitForConfirmsOrDie(PATIENCE.toMillis());
     }
 
+    /** A dead letter without a route keeps the move from ending. */
+    @Test
+    void aQueueThatMovesIsNotTakenForEmptyAndItsNodesDoNotLeave() throws Exception {
+        channels.get(0)
+                .queueDeclare(
+                        "stuck",
+                        true,
+                        false,
+                        false,
+                        Map.of(
+                                "x-queue-type",
+                                "quorum",
+                                "x-message-ttl",
+                                0,
+                                "x-overflow",
+                                "reject-publish",
+                                "x-dead-letter-strategy",
+                                "at-least-once",
+                                "x-dead-letter-exchange",
+                                "none"));
+        channels.get(0).exchangeDeclare("drained", "x-consistent-hash");
+        publishConfirmed(0, "stuck");
+        assertThat(run(0, "cluster move stuck n2 --no-wait", "").code()).isZero();
+
+        api(2).delete("queues/%2f/stuck?if-empty=true").expect(400);
+        assertThat(run(2, "ring drain drained stuck --timeout 0", "").err()).contains("is moving");
+        for (int node = 0; node < 2; node++) {
+            CommandLineRun leave = run(node, "cluster leave --yes", "");
+            assertThat(leave.out()).contains("'stuck' in virtual host '/' is moving");
+            assertThat(leave.err()).contains("would lose the messages");
+        }
+
+        channels.get(0).queueDelete("stuck");
+        channels.get(0).exchangeDelete("drained");
+    }
+
     /** Keys and hashes are fixed, so the p-value is, too. */
     @Test
     void aRingOf48QueuesIsFilledThroughAllNodesAsLocatePredicts() throws Exception {

@@ -355,6 +355,20 @@ class ManagementApiTest {
     }
 
     @Test
+    void whatAFullQueueRefusesIsNotCalledRouted() {
+        String queue = Api.unique("q");
+        made.add("queues/%2f/" + queue);
+        api.put("queues/%2f/" + queue, "{\"arguments\":{\"x-max-length\":0,\"x-overflow\":\"reject-publish\"}}")
+                .expect(201);
+
+        api.post(
+                        "exchanges/%2f/amq.default/publish",
+                        "{\"properties\":{},\"routing_key\":\"" + queue
+                                + "\",\"payload\":\"x\",\"payload_encoding\":\"string\"}")
+                .expect(400);
+    }
+
+    @Test
     void whatIsPublishedCanBeFetched() {
         String queue = queue();
         assertThat(publish("amq.default", queue, "grüße").path("routed").asBoolean())

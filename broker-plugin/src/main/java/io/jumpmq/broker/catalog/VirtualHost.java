@@ -254,14 +254,14 @@ public final class VirtualHost {
         // The buffer is the list of what is still to visit, too: what is found lands behind what finds it.
         for (int i = 0; i < found.size(); i++) {
             if (found.get(i) instanceof ExchangeRecord visited) {
-                int before = found.size();
+                int before = found.offers();
                 direct(visited, message, message.routingKey(), routing);
                 for (byte[] key : more) {
                     direct(visited, message, key, routing);
                 }
                 routing.mayRepeat &= visited.router().mayRepeat() && more.isEmpty();
                 String alternate = visited.alternate();
-                if (found.size() == before && alternate != null) {
+                if (found.offers() == before && alternate != null) {
                     ExchangeRecord other = exchanges.get(alternate);
                     if (other != null) {
                         found.add(other);

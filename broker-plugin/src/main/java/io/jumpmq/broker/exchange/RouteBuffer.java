@@ -17,12 +17,14 @@ public final class RouteBuffer<D> implements Consumer<D> {
 
     private Object[] found = new Object[2];
     private int size;
+    private int offers;
 
     /** Made when there are many for the first time: each channel has buffers, and most never need it. */
     private @Nullable Set<Object> seen;
 
     /** Adds a destination unless it is there. Returns whether it is new. */
     public boolean add(D destination) {
+        offers++;
         if (size < LINEAR) {
             for (int i = 0; i < size; i++) {
                 if (found[i] == destination) {
@@ -50,6 +52,11 @@ public final class RouteBuffer<D> implements Consumer<D> {
     @Override
     public void accept(D destination) {
         add(destination);
+    }
+
+    /** Changes with each that is added, new or not. */
+    public int offers() {
+        return offers;
     }
 
     public int size() {

@@ -121,7 +121,10 @@ public final class MessageQueue {
                 store(entry, ticket);
             }
             deliver(consumer, entry);
-        } else if (limits.forbidWaiting() && settings.deadLetterExchange() == null && !moving) {
+        } else if (limits.forbidWaiting()
+                && entry.expiresAtMillis() <= nowMillis
+                && settings.deadLetterExchange() == null
+                && !moving) {
             PublishTicket.accept(ticket); // It had to be delivered at once or not at all: nothing to store either.
             die(entry, DeathReason.EXPIRED);
         } else {

@@ -29,16 +29,16 @@ public record QueueFigures(
         int consumers,
         @Nullable String activeTag,
         QueueCounters counters) {
-    /** With what is ready elsewhere, and takes no memory here. */
+    /** With what is ready or dead elsewhere, and takes no memory here. */
     public QueueFigures and(QueueFigures rest) {
         return new QueueFigures(
                 ready + rest.ready,
                 readyBytes + rest.readyBytes,
                 unacknowledged,
                 unacknowledgedBytes,
-                pagedOut + rest.ready,
-                dead,
-                deadBytes,
+                pagedOut + rest.ready + rest.dead,
+                dead + rest.dead,
+                deadBytes + rest.deadBytes,
                 heldBytes,
                 persistent + rest.persistent,
                 persistentBytes + rest.persistentBytes,

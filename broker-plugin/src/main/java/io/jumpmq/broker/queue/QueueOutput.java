@@ -18,7 +18,7 @@ public interface QueueOutput {
     default void died(DeathReason reason) {}
 
     /**
-     * Whether there is memory for more messages from the log, although consumers hold many already. If not,
+     * Whether there is memory for more messages from the log, although consumers hold many already, or they are large. If not,
      * {@link MessageQueue#tick} is to be called when it may be asked again.
      */
     default boolean mayLoad() {

@@ -135,15 +135,20 @@ final class ClusterVerbs {
     private static void remove(CtlCommand ctl, String node) {
         ctl.banner("Removing node " + node + " from the cluster");
         JsonNode belongings = ctl.client().get(ManagementClient.path("cluster", "nodes", node, "belongings"));
-        for (JsonNode queue : belongings.path("queues")) {
-            ctl.say("Queue '" + queue.path("name").asText() + "' in virtual host '"
-                    + queue.path("vhost").asText() + "' goes with it");
-        }
+        tell(ctl, belongings.path("queues"), "goes with it");
+        tell(ctl, belongings.path("moving_queues"), "is moving, and loses the messages that are there");
         String note = belongings.path("voting_note").asText();
         if (!note.isEmpty()) {
             ctl.say("Afterwards: " + note);
         }
         ctl.client().delete(ManagementClient.path("cluster", "nodes", node));
+    }
+
+    private static void tell(CtlCommand ctl, JsonNode queues, String fate) {
+        for (JsonNode queue : queues) {
+            ctl.say("Queue '" + queue.path("name").asText() + "' in virtual host '"
+                    + queue.path("vhost").asText() + "' " + fate);
+        }
     }
 
     private static void transfer(CtlCommand ctl, List<String> arguments) {

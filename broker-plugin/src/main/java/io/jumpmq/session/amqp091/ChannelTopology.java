@@ -217,18 +217,17 @@ final class ChannelTopology {
         Receiver<QueueStat> counted = stat -> {
             if (delete.ifUnused() && stat.consumers() > 0) {
                 throw new AmqpException(ReplyCode.PRECONDITION_FAILED, queue + " in use");
-            } else if (delete.ifEmpty() && stat.ready() + stat.dead() > 0) {
-                throw new AmqpException(ReplyCode.PRECONDITION_FAILED, queue + " not empty");
-            } else {
-                change(
-                        new Command.DeleteQueue(connection.vhost().name(), name, queue.id()),
-                        Method.QueueDelete.ID,
-                        !delete.nowait(),
-                        () -> {
-                            listener().removed(queue, "deleted", stat.ready());
-                            channel.answer(delete.nowait() ? null : new Method.QueueDeleteOk(stat.ready()));
-                        });
+            } else if (delete.ifEmpty()) {
+                queue.requireEmpty(stat);
             }
+            change(
+                    new Command.DeleteQueue(connection.vhost().name(), name, queue.id()),
+                    Method.QueueDelete.ID,
+                    !delete.nowait(),
+                    () -> {
+                        listener().removed(queue, "deleted", stat.ready());
+                        channel.answer(delete.nowait() ? null : new Method.QueueDeleteOk(stat.ready()));
+                    });
         };
         queue.port().stat(channel.loop(), awaiting(queue, Method.QueueDelete.ID, counted));
     }

@@ -333,6 +333,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             queue.settle(loop, Settlement.REJECT, delivery);
         }
         wrote(delivery.message().footprint());
+        credit.update(); // The queue has used credit that the client still has.
     }
 
     private void wrote(int bytes) {
