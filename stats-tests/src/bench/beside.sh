@@ -4,7 +4,7 @@
 #
 #   beside.sh speed [ROUNDS]     about 3 minutes a round
 #   beside.sh memory [ROUNDS]    about 4
-#   beside.sh idle [ROUNDS]      about 5
+#   beside.sh idle [ROUNDS]      about 4
 case ${1:-} in
     speed | memory | idle) ;;
     *) echo "usage: $0 speed|memory|idle [ROUNDS]" >&2 && exit 2 ;;

@@ -101,8 +101,8 @@ public final class MemoryBudget {
 
     private long keepBytes(long held, long limit) {
         if (limit == 0) {
-            return SOME_BYTES; // Publishers are stopped so that queues drain, which they should not do a message at a
-            // time.
+            // Publishers are stopped so that queues drain, which they should not do a message at a time.
+            return SOME_BYTES;
         }
         return held > atHandBytes() ? Math.min(SOME_BYTES, limit / 8) : atHandBytes() / 2;
     }

@@ -270,6 +270,9 @@ class ClusterOperationsTest {
                 .contains("at0", "at1")
                 .doesNotContain("at2");
         assertThat(ctl(0, "list_queues --offline name").out()).contains("at2").doesNotContain("at0", "at1");
+        channels.get(0).exchangeDeclare("ring", "x-consistent-hash");
+        assertThat(run(0, "ring drain ring at2 --timeout 0", "").err()).contains("its node n3 is down");
+
         Channel unconfirmed = channels.get(0).getConnection().createChannel();
         await().untilAsserted(() -> {
             unconfirmed.basicPublish("", "at2", null, new byte[1]);

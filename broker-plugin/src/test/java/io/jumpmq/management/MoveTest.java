@@ -114,6 +114,18 @@ class MoveTest {
     }
 
     @Test
+    void whatCannotGoDoesNotUseUpItsDeliveryLimit() throws Exception {
+        channel.queueDelete("from");
+        channel.queueDeclare("from", true, false, false, Map.of("x-queue-type", "quorum", "x-delivery-limit", 0));
+        channel.basicPublish("", "from", null, "stays".getBytes(UTF_8));
+        assertThat(channel.messageCount("from")).isOne();
+
+        move("{\"exchange\":\"x\",\"count\":1}");
+
+        assertThat(drain("from")).containsExactly("stays");
+    }
+
+    @Test
     void aFullQueueEndsIt() throws Exception {
         publish("k.1", "k.2", "k.3", "k.4", "k.5", "k.6");
         JsonNode answer = move("{\"exchange\":\"x\",\"count\":10}");
