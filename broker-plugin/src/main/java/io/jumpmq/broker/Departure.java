@@ -193,12 +193,7 @@ final class Departure {
     private void awaitRoom() {
         if (!awaitsRoom) {
             awaitsRoom = true;
-            home.schedule(
-                    () -> {
-                        awaitsRoom = false;
-                        goOn.run();
-                    },
-                    CONGESTED_MILLIS);
+            tryAgain(() -> awaitsRoom = false, CONGESTED_MILLIS);
         }
     }
 
@@ -276,11 +271,15 @@ final class Departure {
 
     /** Goes on a little later. */
     private void tryAgain(Runnable first) {
+        tryAgain(first, RETRY_MILLIS);
+    }
+
+    private void tryAgain(Runnable first, long delayMillis) {
         home.schedule(
                 () -> {
                     first.run();
                     goOn.run();
                 },
-                RETRY_MILLIS);
+                delayMillis);
     }
 }

@@ -1,13 +1,12 @@
 package io.jumpmq.management;
 
-import java.io.OutputStream;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a request is answered with.
  *
- * @param document written as JSON; null: nothing
+ * @param document written as JSON, by itself if it is a {@link Transfer.Content}; null: nothing
  * @param headers beside the usual ones
  */
 record Answer(int status, @Nullable Object document, Map<String, String> headers) {
@@ -15,12 +14,6 @@ record Answer(int status, @Nullable Object document, Map<String, String> headers
     private static final int CREATED = 201;
     private static final int NO_CONTENT = 204;
     private static final int UNAVAILABLE = 503;
-
-    /** A document that writes itself, once, and so learns whether there was memory for it. */
-    interface Writer {
-        /** Writes JSON, or throws the {@link HttpError} to be answered in its place. */
-        void write(OutputStream into);
-    }
 
     static Answer of(Object document) {
         return new Answer(OK, document, Map.of());

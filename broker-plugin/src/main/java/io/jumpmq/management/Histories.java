@@ -137,7 +137,7 @@ final class Histories {
      * @param names of the numbers of {@link #add}, in the same order
      */
     void describe(Map<String, @Nullable Object> document, Object key, List<String> names, @Nullable SampleRange range) {
-        Past past = all.get(key);
+        Past past = range == null ? null : all.get(key);
         if (range == null || past == null) {
             return;
         }

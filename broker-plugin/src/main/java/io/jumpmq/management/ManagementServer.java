@@ -454,13 +454,7 @@ public final class ManagementServer implements AutoCloseable {
             return;
         }
         exchange.getResponseHeaders().put(Headers.CONTENT_TYPE, "application/json");
-        transfer.send(into -> {
-            if (document instanceof Answer.Writer writer) {
-                writer.write(into);
-            } else {
-                Json.write(document, into);
-            }
-        });
+        transfer.send(document instanceof Transfer.Content own ? own : into -> Json.write(document, into));
     }
 
     private static void send(HttpServerExchange exchange, HttpError error) {

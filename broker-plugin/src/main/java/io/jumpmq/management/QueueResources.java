@@ -191,7 +191,7 @@ final class QueueResources {
         QueueRecord queue = queue(call, call.vhost(), Operation.READ);
         CompletableFuture<OperatorChannel.Held> fetching = channel.hold(
                 call.vhost(), queue, (int) count, MAX_FETCHED_BYTES, call.user().name());
-        return Answer.of((Answer.Writer) into -> hand(
+        return Answer.of((Transfer.Content) into -> hand(
                 fetching,
                 settlement,
                 got -> message(got, encoding.equals("auto"), (int) Math.min(truncate, Integer.MAX_VALUE)),

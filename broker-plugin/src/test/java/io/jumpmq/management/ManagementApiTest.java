@@ -42,9 +42,13 @@ class ManagementApiTest {
     }
 
     private String queue() {
+        return queueWith("{\"durable\":true}");
+    }
+
+    private String queueWith(String settings) {
         String name = Api.unique("q");
         made.add("queues/%2f/" + name);
-        api.put("queues/%2f/" + name, "{\"durable\":true}").expect(201);
+        api.put("queues/%2f/" + name, settings).expect(201);
         return name;
     }
 
@@ -356,10 +360,7 @@ class ManagementApiTest {
 
     @Test
     void whatAFullQueueRefusesIsNotCalledRouted() {
-        String queue = Api.unique("q");
-        made.add("queues/%2f/" + queue);
-        api.put("queues/%2f/" + queue, "{\"arguments\":{\"x-max-length\":0,\"x-overflow\":\"reject-publish\"}}")
-                .expect(201);
+        String queue = queueWith("{\"arguments\":{\"x-max-length\":0,\"x-overflow\":\"reject-publish\"}}");
 
         api.post(
                         "exchanges/%2f/amq.default/publish",
