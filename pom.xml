@@ -35,7 +35,7 @@
     <short.tests.tier>1</short.tests.tier>
     <test.compiler />
 
-    <amqp-client.version>5.37.0</amqp-client.version>
+    <amqp-client.version>5.38.0</amqp-client.version>
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -44,25 +44,26 @@
     <guava.version>33.8.0-jre</guava.version>
     <hash4j.version>0.31.0</hash4j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <jcstress.version>0.16</jcstress.version>
     <jctools.version>4.0.7</jctools.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.0</jspecify.version>
     <junit.version>6.1.3</junit.version>
-    <logback.version>1.6.6</logback.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <logback.version>1.6.10</logback.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <microraft.version>0.7</microraft.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
-    <prometheus.version>1.7.0</prometheus.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <proton-j.version>0.35.0</proton-j.version>
     <qpid-jms-client.version>2.7.0</qpid-jms-client.version>
     <rabbitmq-amqp10-client.version>1.1.0</rabbitmq-amqp10-client.version>
     <slf4j.version>2.0.20</slf4j.version>
     <undertow.version>2.4.4.Final</undertow.version>
+    <xnio.version>3.8.17.Final</xnio.version>
 
     <build-helper-plugin.version>3.6.2</build-helper-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
@@ -184,6 +185,16 @@
         <groupId>io.undertow</groupId>
         <artifactId>undertow-core</artifactId>
         <version>${undertow.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jboss.xnio</groupId>
+        <artifactId>xnio-api</artifactId>
+        <version>${xnio.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jboss.xnio</groupId>
+        <artifactId>xnio-nio</artifactId>
+        <version>${xnio.version}</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>
