@@ -15,17 +15,27 @@ import java.util.List;
 final class AwaitArgument {
     private static final String NAME = "x-await";
 
+    /** What the answer to a change waits for. */
+    enum Scope {
+        /** This node. */
+        SELF,
+        /** The other reachable nodes too, but only briefly: a node that is late does not fail the request. */
+        PROPAGATION,
+        /** All reachable nodes: the request fails if one of them is late. */
+        ALL
+    }
+
     private final List<Command> commands = new ArrayList<>();
-    private boolean all;
+    private Scope scope;
 
     /**
      * Reads it and takes it away.
      *
-     * @param all what counts where it is not given
+     * @param scope what counts where it is not given
      * @throws AmqpException when it says something else
      */
-    AwaitArgument(List<Command> commands, boolean all) {
-        this.all = all;
+    AwaitArgument(List<Command> commands, Scope scope) {
+        this.scope = scope;
         commands.forEach(command -> this.commands.add(without(command)));
     }
 
@@ -50,8 +60,8 @@ final class AwaitArgument {
         return commands;
     }
 
-    boolean isForAll() {
-        return all;
+    Scope scope() {
+        return scope;
     }
 
     private Command without(Command command) {
@@ -76,7 +86,7 @@ final class AwaitArgument {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED, "invalid arg '" + NAME + "': it is 'all' or 'self', not " + value);
         }
-        all = wanted.equals("all");
+        scope = wanted.equals("all") ? Scope.ALL : Scope.SELF;
         return arguments.without(NAME);
     }
 }

@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.AwaitArgument.Scope;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogObserver;
@@ -36,9 +37,8 @@ final class CatalogActor implements CatalogLog.Machine {
     private final CatalogLog log;
     private final Receiver<Request> propose = this::onRequest;
     private final Receiver<Sequence> proposeEach = this::onSequence;
-    private final Receiver<AnsweredSequence> answeredSequence = done -> done.sequence.answer.accept(done.outcomes);
-    private final Receiver<Answered> answered = done -> done.request.tell(done.outcome);
-    private final Receiver<Answered> answeredHere = this::awaitOthers;
+    private final Receiver<AnsweredSequence> answeredSequence = this::onSequenceAnswered;
+    private final Receiver<Answered> answeredHere = this::onAnsweredHere;
 
     /** Whether all live nodes are waited for where nobody says otherwise. */
     private volatile boolean awaitsAll;
@@ -133,7 +133,7 @@ final class CatalogActor implements CatalogLog.Machine {
         }
     }
 
-    private record Answered(Request request, CatalogLog.Outcome outcome) {}
+    private record Answered(Request request, Scope scope, CatalogLog.Outcome outcome) {}
 
     private record Sequence(
             List<Command> commands, String user, boolean awaited, Consumer<List<CatalogLog.Outcome>> answer) {
@@ -206,8 +206,10 @@ final class CatalogActor implements CatalogLog.Machine {
         while (count < asked.commands.size() && !AwaitArgument.isGiven(asked.commands.get(count))) {
             count++;
         }
-        if (count <= 1 || isAwaitedByAll(asked.user, asked.awaited)) {
-            onRequest(asked.first());
+        // Also with no-wait: a later answer on the same connection tells the client that the change is made.
+        Scope scope = isAwaitedByAll(asked.user, asked.awaited) ? Scope.ALL : Scope.PROPAGATION;
+        if (count <= 1 || scope == Scope.ALL) {
+            propose(asked.first(), scope);
             return;
         }
         List<Command> commands = asked.commands.subList(0, count);
@@ -217,6 +219,16 @@ final class CatalogActor implements CatalogLog.Machine {
                 () -> log.proposeEach(
                         batch(commands, asked.user, asked.awaited),
                         outcomes -> loop.submit(answeredSequence, new AnsweredSequence(asked, outcomes))));
+    }
+
+    /** The whole sequence shares one wait for the other nodes, so pipelining is kept. */
+    private void onSequenceAnswered(AnsweredSequence done) {
+        Runnable answer = () -> done.sequence.answer.accept(done.outcomes);
+        if (done.outcomes.get(0).failure() == null) {
+            log.awaitPropagation(answer);
+        } else {
+            answer.run();
+        }
     }
 
     private CatalogLog.Batch batch(List<Command> commands, String user, boolean awaited) {
@@ -233,14 +245,20 @@ final class CatalogActor implements CatalogLog.Machine {
     }
 
     private void onRequest(Request request) {
-        carryOut(request.commands, request, () -> propose(request));
+        if (isAwaitedByAll(request.user, request.awaited)) {
+            propose(request, Scope.ALL);
+        } else {
+            propose(request, request.awaited ? Scope.PROPAGATION : Scope.SELF);
+        }
     }
 
-    private void propose(Request request) {
-        AwaitArgument await = new AwaitArgument(request.commands, isAwaitedByAll(request.user, request.awaited));
-        CatalogLog.Batch batch = batch(await.commands(), request.user, request.awaited);
-        Receiver<Answered> then = await.isForAll() ? answeredHere : answered;
-        log.propose(batch, outcome -> loop.submit(then, new Answered(request, outcome)));
+    private void propose(Request request, Scope byDefault) {
+        carryOut(request.commands, request, () -> {
+            AwaitArgument await = new AwaitArgument(request.commands, byDefault);
+            log.propose(
+                    batch(await.commands(), request.user, request.awaited),
+                    outcome -> loop.submit(answeredHere, new Answered(request, await.scope(), outcome)));
+        });
     }
 
     /**
@@ -263,15 +281,16 @@ final class CatalogActor implements CatalogLog.Machine {
         }
     }
 
-    /** It is done here: the others are waited for. */
-    private void awaitOthers(Answered done) {
-        if (done.outcome.failure() != null) {
-            done.request.tell(done.outcome);
-            return;
+    /** This node has decided the request; a change may still have to reach the other nodes. */
+    private void onAnsweredHere(Answered done) {
+        Request request = done.request;
+        switch (done.outcome.failure() == null ? done.scope : Scope.SELF) {
+            case SELF -> request.tell(done.outcome);
+            case PROPAGATION -> log.awaitPropagation(() -> request.tell(done.outcome));
+            case ALL ->
+                log.awaitOthers(behind -> loop.submit(
+                        request::tell, behind.isEmpty() ? done.outcome : new CatalogLog.Outcome.NotEverywhere(behind)));
         }
-        log.awaitOthers(behind -> loop.submit(
-                answered,
-                behind.isEmpty() ? done : new Answered(done.request, new CatalogLog.Outcome.NotEverywhere(behind))));
     }
 
     private static String shown(Object commands) {

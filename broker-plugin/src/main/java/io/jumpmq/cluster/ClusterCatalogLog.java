@@ -85,6 +85,11 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
         /** See {@link io.jumpmq.broker.cluster.Cluster#awaitApplied}. */
         CompletableFuture<List<String>> awaitApplied(long index, long millis);
+
+        /** See {@link AppliedWaits#propagation}. */
+        default CompletableFuture<?> awaitPropagation(long index) {
+            return awaitApplied(index, AppliedWaits.PROPAGATION_MILLIS);
+        }
     }
 
     ClusterCatalogLog(Loop loop, Incarnation self, CatalogRecorder recorder) {
@@ -187,6 +192,16 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         Objects.requireNonNull(others, "started")
                 .awaitApplied(appliedIndex(), OTHERS_MILLIS)
                 .thenAccept(behind);
+    }
+
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // It is always completed.
+    public void awaitPropagation(Runnable then) {
+        if (others == null) {
+            then.run();
+        } else { // In a turn of its own: the wait may end while an entry is being applied.
+            others.awaitPropagation(appliedIndex()).thenRun(() -> loop.submit(Runnable::run, then));
+        }
     }
 
     /** Null: it may be asked for. */

@@ -175,4 +175,13 @@ public interface CatalogLog {
     default void awaitOthers(Consumer<List<String>> behind) {
         behind.accept(List.of());
     }
+
+    /**
+     * Gives the other reachable nodes a short time to apply the changes that this node has applied. On the catalog's loop.
+     *
+     * @param then run once, on the catalog's loop, when they have or the time is over
+     */
+    default void awaitPropagation(Runnable then) {
+        then.run();
+    }
 }

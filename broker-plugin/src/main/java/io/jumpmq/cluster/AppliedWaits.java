@@ -1,0 +1,102 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.NodeId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Waits until the reachable members have applied the log up to an index. On the catalog's loop. */
+final class AppliedWaits {
+    /** The default timeout of {@link #propagation}: with the commit before it, an answer takes less than a second. */
+    static final long PROPAGATION_MILLIS = 900;
+
+    /** The members as this node sees them. */
+    interface Members {
+        /** This node and the members that it has a lane to. */
+        List<Member> reachable();
+
+        /** The last index that a member has reported as applied; -1 before its first report. */
+        long appliedIndex(NodeId member);
+
+        /** Asks a member to report as soon as it has applied this index. */
+        void requestReport(NodeId member, long index);
+    }
+
+    private record Wait(long index, boolean skipsLate, CompletableFuture<List<String>> behind) {}
+
+    private final Loop loop;
+    private final Members members;
+    private final List<Wait> waits = new ArrayList<>();
+
+    /** The index that a member did not apply in time. The member is late until it reports that index. */
+    private final Map<NodeId, Long> missed = new HashMap<>();
+
+    AppliedWaits(Loop loop, Members members) {
+        this.loop = loop;
+        this.members = members;
+    }
+
+    /** Completes with the sorted names of the members that are still behind at the timeout, or with none as soon as all have the index. */
+    CompletableFuture<List<String>> all(long index, long timeoutMillis) {
+        return begin(new Wait(index, false, new CompletableFuture<>()), timeoutMillis);
+    }
+
+    /**
+     * Like {@link #all}, but without the members that are late from an earlier wait: a stalled member costs one timeout, not one for each
+     * change. Callers with the same index share one wait.
+     *
+     * @param timeoutMillis 0: do not wait
+     */
+    CompletableFuture<?> propagation(long index, long timeoutMillis) {
+        if (timeoutMillis == 0) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Wait last = waits.isEmpty() ? null : waits.get(waits.size() - 1);
+        return last != null && last.skipsLate && last.index == index
+                ? last.behind
+                : begin(new Wait(index, true, new CompletableFuture<>()), timeoutMillis);
+    }
+
+    private CompletableFuture<List<String>> begin(Wait wait, long timeoutMillis) {
+        if (awaited(wait).isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        waits.add(wait);
+        behind(wait.index).forEach(member -> members.requestReport(member.id(), wait.index));
+        loop.schedule(() -> expire(wait), timeoutMillis);
+        return wait.behind;
+    }
+
+    /** Ends the waits that are over. To be called when a member's index or reachability has changed. */
+    void update() {
+        missed.entrySet().removeIf(late -> members.appliedIndex(late.getKey()) >= late.getValue());
+        List<Wait> over = waits.stream().filter(wait -> awaited(wait).isEmpty()).toList();
+        waits.removeAll(over);
+        over.forEach(wait -> wait.behind.complete(List.of()));
+    }
+
+    private void expire(Wait wait) {
+        if (waits.remove(wait)) {
+            List<Member> late = awaited(wait);
+            late.forEach(member -> missed.putIfAbsent(member.id(), wait.index));
+            wait.behind.complete(late.stream().map(Member::name).sorted().toList());
+            update();
+        }
+    }
+
+    private List<Member> awaited(Wait wait) {
+        return behind(wait.index).stream()
+                .filter(member -> !wait.skipsLate || !missed.containsKey(member.id()))
+                .toList();
+    }
+
+    private List<Member> behind(long index) {
+        return members.reachable().stream()
+                .filter(member -> members.appliedIndex(member.id()) < index)
+                .toList();
+    }
+}
