@@ -19,50 +19,50 @@ public final class EncodedProperties {
     private EncodedProperties() {}
 
     public static boolean persistent(byte[] properties) {
-        return has(properties, BasicProperties.DELIVERY_MODE)
-                && properties[at(properties, BasicProperties.DELIVERY_MODE)] == PERSISTENT;
+        return has(properties, PropertiesCodec.DELIVERY_MODE)
+                && properties[at(properties, PropertiesCodec.DELIVERY_MODE)] == PERSISTENT;
     }
 
     /** The priority, 0 if there is none. */
     public static int priority(byte[] properties) {
-        return has(properties, BasicProperties.PRIORITY)
-                ? Byte.toUnsignedInt(properties[at(properties, BasicProperties.PRIORITY)])
+        return has(properties, PropertiesCodec.PRIORITY)
+                ? Byte.toUnsignedInt(properties[at(properties, PropertiesCodec.PRIORITY)])
                 : 0;
     }
 
     /** The expiration in milliseconds; {@link Long#MAX_VALUE} if there is none. */
     public static long expirationMillis(byte[] properties) {
-        if (!has(properties, BasicProperties.EXPIRATION)) {
+        if (!has(properties, PropertiesCodec.EXPIRATION)) {
             return Long.MAX_VALUE;
         }
-        int at = at(properties, BasicProperties.EXPIRATION);
-        return decimal(properties, at + 1, after(properties, at, BasicProperties.EXPIRATION));
+        int at = at(properties, PropertiesCodec.EXPIRATION);
+        return decimal(properties, at + 1, after(properties, at, PropertiesCodec.EXPIRATION));
     }
 
     /** The timestamp in seconds since 1970; null if there is none. */
     public static @Nullable Long timestamp(byte[] properties) {
-        return has(properties, BasicProperties.TIMESTAMP)
-                ? ByteBuffer.wrap(properties).getLong(at(properties, BasicProperties.TIMESTAMP))
+        return has(properties, PropertiesCodec.TIMESTAMP)
+                ? ByteBuffer.wrap(properties).getLong(at(properties, PropertiesCodec.TIMESTAMP))
                 : null;
     }
 
     /** The headers, none if there are none. */
     public static FieldTable headers(byte[] properties) {
-        if (!has(properties, BasicProperties.HEADERS)) {
+        if (!has(properties, PropertiesCodec.HEADERS)) {
             return FieldTable.EMPTY;
         }
-        int at = at(properties, BasicProperties.HEADERS);
+        int at = at(properties, PropertiesCodec.HEADERS);
         return FieldTable.read(Unpooled.wrappedBuffer(properties, at, properties.length - at));
     }
 
     /** Properties with other headers; without any when there are none. */
     public static byte[] withHeaders(byte[] properties, FieldTable headers) {
-        return replaced(properties, BasicProperties.HEADERS, headers.isEmpty() ? null : headers.encoded());
+        return replaced(properties, PropertiesCodec.HEADERS, headers.isEmpty() ? null : headers.encoded());
     }
 
     /** Properties of a message that does not expire. */
     public static byte[] withoutExpiration(byte[] properties) {
-        return replaced(properties, BasicProperties.EXPIRATION, null);
+        return replaced(properties, PropertiesCodec.EXPIRATION, null);
     }
 
     /** Properties with another address to reply to, of up to 255 bytes. */
@@ -71,7 +71,7 @@ public final class EncodedProperties {
         byte[] value = new byte[1 + text.length];
         value[0] = (byte) text.length;
         System.arraycopy(text, 0, value, 1, text.length);
-        return replaced(properties, BasicProperties.REPLY_TO, value);
+        return replaced(properties, PropertiesCodec.REPLY_TO, value);
     }
 
     /** Puts an encoded value in a property's place; null: the property goes. */
@@ -85,7 +85,7 @@ public final class EncodedProperties {
             System.arraycopy(value, 0, changed, from, length);
         }
         System.arraycopy(properties, to, changed, from + length, properties.length - to);
-        int flags = BasicProperties.flags(properties);
+        int flags = PropertiesCodec.flags(properties);
         flags = value == null ? flags & ~flag : flags | flag;
         changed[0] = (byte) (flags >>> 8);
         changed[1] = (byte) flags;
@@ -93,14 +93,14 @@ public final class EncodedProperties {
     }
 
     private static boolean has(byte[] properties, int flag) {
-        return (BasicProperties.flags(properties) & flag) != 0;
+        return (PropertiesCodec.flags(properties) & flag) != 0;
     }
 
     /** Where the value of a property begins, or would begin. */
     private static int at(byte[] properties, int flag) {
-        int flags = BasicProperties.flags(properties);
+        int flags = PropertiesCodec.flags(properties);
         int at = 2;
-        for (int passed = BasicProperties.CONTENT_TYPE; passed != flag; passed >>= 1) {
+        for (int passed = PropertiesCodec.CONTENT_TYPE; passed != flag; passed >>= 1) {
             if ((flags & passed) != 0) {
                 at = after(properties, at, passed);
             }
@@ -110,10 +110,10 @@ public final class EncodedProperties {
 
     private static int after(byte[] properties, int at, int flag) {
         return switch (flag) {
-            case BasicProperties.HEADERS ->
+            case PropertiesCodec.HEADERS ->
                 at + Integer.BYTES + ByteBuffer.wrap(properties).getInt(at);
-            case BasicProperties.DELIVERY_MODE, BasicProperties.PRIORITY -> at + 1;
-            case BasicProperties.TIMESTAMP -> at + Long.BYTES;
+            case PropertiesCodec.DELIVERY_MODE, PropertiesCodec.PRIORITY -> at + 1;
+            case PropertiesCodec.TIMESTAMP -> at + Long.BYTES;
             default -> at + 1 + Byte.toUnsignedInt(properties[at]);
         };
     }

@@ -42,7 +42,7 @@ public final class FrameWriter {
         out.writeByte(FrameReader.END);
     }
 
-    /** The header and body frames of a content; none for an empty body. {@code properties} as {@link BasicProperties} has them. */
+    /** The header and body frames of a content; none for an empty body. {@code properties} as {@link PropertiesCodec} has them. */
     public static void content(ByteBuf out, int channel, byte[] properties, byte[] body, int frameMax) {
         content(claim(out, contentLength(properties, body, frameMax)), channel, properties, body, frameMax);
     }

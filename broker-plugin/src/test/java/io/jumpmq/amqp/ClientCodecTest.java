@@ -91,7 +91,7 @@ class ClientCodecTest {
             MessageProperties ours = properties(subset, random);
             long size = random.nextInt(2) == 0 ? 0 : random.nextInt(1 << 20);
             ByteBuf written = Unpooled.buffer();
-            FrameWriter.content(written, 7, BasicProperties.encode(ours), new byte[(int) size], FRAME_MAX);
+            FrameWriter.content(written, 7, PropertiesCodec.encode(ours), new byte[(int) size], FRAME_MAX);
             Frame frame = clientFrame(written);
             AMQP.BasicProperties theirs = (AMQP.BasicProperties) AMQImpl.readContentHeaderFrom(frame.getInputStream());
 
@@ -108,7 +108,7 @@ class ClientCodecTest {
             FrameReader reader = new FrameReader(FRAME_MAX);
             assertThat(reader.next(answer)).isTrue();
             byte[] header = ByteBufUtil.getBytes(answer, reader.payloadIndex(), reader.payloadLength());
-            assertThat(BasicProperties.decode(Arrays.copyOfRange(header, 12, header.length)))
+            assertThat(PropertiesCodec.decode(Arrays.copyOfRange(header, 12, header.length)))
                     .as("seed %d, subset %x", SEED, subset)
                     .isEqualTo(ours);
         }
@@ -124,7 +124,7 @@ class ClientCodecTest {
             Method.BasicDeliver deliver = new Method.BasicDeliver("tag", 1, false, "exchange", "key");
             ByteBuf written = Unpooled.buffer();
             FrameWriter.method(written, 1, deliver);
-            byte[] properties = BasicProperties.encode(properties(size, random));
+            byte[] properties = PropertiesCodec.encode(properties(size, random));
             int before = written.readableBytes();
             FrameWriter.content(written, 1, properties, body, 4_096);
             assertThat(written.readableBytes() - before).isEqualTo(FrameWriter.contentLength(properties, body, 4_096));

@@ -194,7 +194,7 @@ class CodecTest {
                     text(random),
                     text(random),
                     text(random));
-            assertThat(BasicProperties.decode(BasicProperties.encode(properties)))
+            assertThat(PropertiesCodec.decode(PropertiesCodec.encode(properties)))
                     .isEqualTo(properties);
         }
     }
@@ -271,7 +271,7 @@ class CodecTest {
                 FrameWriter.content(
                         frame,
                         1,
-                        BasicProperties.encode(new MessageProperties(
+                        PropertiesCodec.encode(new MessageProperties(
                                 text(random),
                                 null,
                                 FieldTable.of(Map.of("CC", List.of("a"))),
@@ -302,7 +302,7 @@ class CodecTest {
                     } else if (reader.type() == FrameReader.HEADER && payload.readableBytes() > 12) {
                         byte[] properties = new byte[payload.readableBytes() - 12];
                         payload.skipBytes(12).readBytes(properties);
-                        BasicProperties.decode(properties);
+                        PropertiesCodec.decode(properties);
                     }
                 }
             } catch (AmqpException e) {

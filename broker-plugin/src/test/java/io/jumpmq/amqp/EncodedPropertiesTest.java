@@ -17,11 +17,11 @@ class EncodedPropertiesTest {
     private static final MessageProperties CROWD = new MessageProperties(
             "text/plain", "", HEADERS, 2, 7, "c".repeat(255), "reply", "0", "id", -1L, "t", "u", "a", "k");
 
-    private static final byte[] NONE = BasicProperties.encode(MessageProperties.NONE);
+    private static final byte[] NONE = PropertiesCodec.encode(MessageProperties.NONE);
 
     private static byte[] alone(
             @Nullable Integer deliveryMode, @Nullable Integer priority, @Nullable String expiration) {
-        return BasicProperties.encode(new MessageProperties(
+        return PropertiesCodec.encode(new MessageProperties(
                 null, null, null, deliveryMode, priority, null, null, expiration, null, null, null, null, null, null));
     }
 
@@ -45,7 +45,7 @@ class EncodedPropertiesTest {
 
     @Test
     void allAreFoundAmongAllOthers() {
-        byte[] crowd = BasicProperties.encode(CROWD);
+        byte[] crowd = PropertiesCodec.encode(CROWD);
         assertThat(EncodedProperties.persistent(crowd)).isTrue();
         assertThat(EncodedProperties.priority(crowd)).isEqualTo(7);
         assertThat(EncodedProperties.expirationMillis(crowd)).isZero();
@@ -64,9 +64,9 @@ class EncodedPropertiesTest {
         FieldTable others = FieldTable.of(Map.of("other", 1));
         byte[] changed = EncodedProperties.withReplyTo(
                 EncodedProperties.withoutExpiration(
-                        EncodedProperties.withHeaders(BasicProperties.encode(CROWD), others)),
+                        EncodedProperties.withHeaders(PropertiesCodec.encode(CROWD), others)),
                 "elsewhere");
-        assertThat(BasicProperties.decode(changed))
+        assertThat(PropertiesCodec.decode(changed))
                 .isEqualTo(new MessageProperties(
                         "text/plain",
                         "",
@@ -87,7 +87,7 @@ class EncodedPropertiesTest {
     @Test
     void oneThatWasNotThereIsAddedAndOneThatWasNotThereIsNotMissed() {
         byte[] changed = EncodedProperties.withHeaders(EncodedProperties.withoutExpiration(NONE), HEADERS);
-        assertThat(BasicProperties.decode(changed).headers()).isEqualTo(HEADERS);
+        assertThat(PropertiesCodec.decode(changed).headers()).isEqualTo(HEADERS);
         assertThat(EncodedProperties.withHeaders(changed, FieldTable.EMPTY)).isEqualTo(NONE);
     }
 }

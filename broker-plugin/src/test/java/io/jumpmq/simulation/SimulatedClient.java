@@ -2,10 +2,10 @@ package io.jumpmq.simulation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.security.Peer;
@@ -95,7 +95,7 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
 
     public void publish(int channel, String exchange, String key, MessageProperties with, String text) {
         FrameWriter.method(unread, channel, new Method.BasicPublish(exchange, key, false, false));
-        FrameWriter.content(unread, channel, BasicProperties.encode(with), text.getBytes(UTF_8), FRAME_MAX);
+        FrameWriter.content(unread, channel, PropertiesCodec.encode(with), text.getBytes(UTF_8), FRAME_MAX);
         decodeSoon();
     }
 
@@ -149,7 +149,7 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
                 }
                 case FrameReader.HEADER -> {
                     bodyLeft = payload.getLong(4);
-                    properties = BasicProperties.decode(
+                    properties = PropertiesCodec.decode(
                             ByteBufUtil.getBytes(payload, HEADER_FIXED, payload.readableBytes() - HEADER_FIXED));
                     body = new StringBuilder();
                 }

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.exchange.Binding;
+import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
@@ -201,7 +201,7 @@ public final class Catalog {
         return all;
     }
 
-    private static Change.BindingAdded added(ExchangeRecord exchange, Binding binding) {
+    private static Change.BindingAdded added(ExchangeRecord exchange, BindingRecord binding) {
         return new Change.BindingAdded(
                 exchange.vhost(),
                 exchange.name(),

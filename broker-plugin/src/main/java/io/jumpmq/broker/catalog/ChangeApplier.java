@@ -1,6 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.exchange.Binding;
+import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.value.FieldTable;
@@ -70,7 +70,8 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         VirtualHost vhost = vhost(added.vhost(), added);
         add(
                 vhost.requireExchange(added.source()),
-                new Binding(destination(vhost, added.kind(), added.destination()), added.key(), added.arguments()));
+                new BindingRecord(
+                        destination(vhost, added.kind(), added.destination()), added.key(), added.arguments()));
         return true;
     }
 
@@ -79,7 +80,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         VirtualHost vhost = vhost(removed.vhost(), removed);
         remove(
                 vhost.requireExchange(removed.source()),
-                new Binding(
+                new BindingRecord(
                         destination(vhost, removed.kind(), removed.destination()), removed.key(), removed.arguments()));
         return true;
     }
@@ -286,9 +287,9 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     /** Where a destination has one binding at most, the new one takes the old one's place, and its buckets. */
-    private static void add(ExchangeRecord source, Binding binding) {
+    private static void add(ExchangeRecord source, BindingRecord binding) {
         source.router().bind(binding);
-        Binding old = source.current.get(binding.destination());
+        BindingRecord old = source.current.get(binding.destination());
         if (old != null) {
             forget(source, old);
         }
@@ -297,23 +298,23 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
 
     /** The router has its state already; the bindings follow. */
     private static void follow(ExchangeRecord exchange, Map<Destination, String> keys) {
-        for (Binding binding : List.copyOf(exchange.bindings)) {
+        for (BindingRecord binding : List.copyOf(exchange.bindings)) {
             String key = keys.get(binding.destination());
             if (key == null || !key.equals(new BigInteger(binding.key()).toString())) {
                 forget(exchange, binding);
                 if (key != null) {
-                    note(exchange, new Binding(binding.destination(), key, binding.table()));
+                    note(exchange, new BindingRecord(binding.destination(), key, binding.table()));
                 }
             }
         }
         keys.forEach((destination, key) -> {
             if (!exchange.current.containsKey(destination)) {
-                note(exchange, new Binding(destination, key, FieldTable.EMPTY));
+                note(exchange, new BindingRecord(destination, key, FieldTable.EMPTY));
             }
         });
     }
 
-    private static void note(ExchangeRecord source, Binding binding) {
+    private static void note(ExchangeRecord source, BindingRecord binding) {
         source.bindings.add(binding);
         if (source.hasOneBindingPerDestination()) {
             source.current.put(binding.destination(), binding);
@@ -321,13 +322,13 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         incoming(binding.destination()).add(new SourcedBinding(source, binding));
     }
 
-    private static void forget(ExchangeRecord source, Binding binding) {
+    private static void forget(ExchangeRecord source, BindingRecord binding) {
         source.bindings.remove(binding);
         source.current.remove(binding.destination(), binding);
         incoming(binding.destination()).remove(new SourcedBinding(source, binding));
     }
 
-    private static void remove(ExchangeRecord source, Binding binding) {
+    private static void remove(ExchangeRecord source, BindingRecord binding) {
         if (source.bindings.contains(binding)) {
             forget(source, binding);
             source.router().unbind(binding);

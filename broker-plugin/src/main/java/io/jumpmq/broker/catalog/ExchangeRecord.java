@@ -2,7 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.broker.exchange.Binding;
+import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.WaitingRouter;
 import io.jumpmq.broker.node.Incarnation;
@@ -32,10 +32,10 @@ public final class ExchangeRecord implements Destination {
     private volatile @Nullable String alternate;
 
     /** All bindings from here. For the catalog's loop. */
-    final Set<Binding> bindings = new LinkedHashSet<>();
+    final Set<BindingRecord> bindings = new LinkedHashSet<>();
 
     /** In an exchange with one binding per destination: which. For the catalog's loop. */
-    final Map<Destination, Binding> current = new LinkedHashMap<>();
+    final Map<Destination, BindingRecord> current = new LinkedHashMap<>();
 
     /** The bindings that lead here. For the catalog's loop. */
     final Set<SourcedBinding> incoming = new LinkedHashSet<>();

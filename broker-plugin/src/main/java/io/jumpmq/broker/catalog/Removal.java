@@ -1,6 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.exchange.Binding;
+import io.jumpmq.broker.exchange.BindingRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -32,7 +32,7 @@ final class Removal {
         return deleteUnused();
     }
 
-    Removal binding(ExchangeRecord source, Binding binding) {
+    Removal binding(ExchangeRecord source, BindingRecord binding) {
         remove(source, binding);
         return deleteUnused();
     }
@@ -40,7 +40,7 @@ final class Removal {
     private Removal deleteUnused() {
         for (ExchangeRecord exchange = unused.poll(); exchange != null; exchange = unused.poll()) {
             if (deleted.add(exchange)) {
-                for (Binding binding : exchange.bindings) {
+                for (BindingRecord binding : exchange.bindings) {
                     remove(exchange, binding);
                 }
                 removeAll(exchange.incoming);
@@ -57,7 +57,7 @@ final class Removal {
                 .forEach(one -> remove(one.source(), one.binding()));
     }
 
-    private void remove(ExchangeRecord source, Binding binding) {
+    private void remove(ExchangeRecord source, BindingRecord binding) {
         if (!removed.add(new SourcedBinding(source, binding))) {
             return;
         }

@@ -2,7 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.broker.exchange.Binding;
+import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.exchange.Declaration;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.plugin.Destination;
@@ -150,7 +150,7 @@ final class Topology {
         requireNotDefault(bind.source());
         source.requireType();
         requireShort("routing key", bind.key());
-        Binding binding = new Binding(destination, bind.key(), bind.arguments());
+        BindingRecord binding = new BindingRecord(destination, bind.key(), bind.arguments());
         accept(() -> source.router().validate(binding));
         return source.bindings.contains(binding)
                 ? List.of()
@@ -184,7 +184,7 @@ final class Topology {
         Destination destination = destination(vhost, unbind.kind(), unbind.destination(), unbind.connection());
         ExchangeRecord source = vhost.requireExchange(unbind.source());
         source.requireType();
-        Binding binding = new Binding(destination, unbind.key(), unbind.arguments());
+        BindingRecord binding = new BindingRecord(destination, unbind.key(), unbind.arguments());
         return source.bindings.contains(binding)
                 ? new Removal().binding(source, binding).changes()
                 : List.of();

@@ -23,7 +23,7 @@ record KeptState(byte @Nullable [] state, List<Step> since) {
     private static final byte VERSION = 1;
 
     /** A binding came, or went. */
-    record Step(boolean added, Binding binding) {}
+    record Step(boolean added, BindingRecord binding) {}
 
     /** Brings a new router there. */
     void replay(Router router, DestinationNames names) {
@@ -80,7 +80,7 @@ record KeptState(byte @Nullable [] state, List<Step> since) {
                 boolean added = in.readBoolean();
                 Destination destination = names.read(new String(bytes(in), StandardCharsets.UTF_8));
                 String key = new String(bytes(in), StandardCharsets.UTF_8);
-                since.add(new Step(added, new Binding(destination, key, FieldTable.read(in))));
+                since.add(new Step(added, new BindingRecord(destination, key, FieldTable.read(in))));
             }
             return new KeptState(state, since);
         } catch (IndexOutOfBoundsException e) {

@@ -19,12 +19,12 @@ public final class WaitingRouter implements Router {
 
     @Override
     public void bind(io.jumpmq.plugin.Binding binding) {
-        since.add(new KeptState.Step(true, (Binding) binding));
+        since.add(new KeptState.Step(true, (BindingRecord) binding));
     }
 
     @Override
     public void unbind(io.jumpmq.plugin.Binding binding) {
-        since.add(new KeptState.Step(false, (Binding) binding));
+        since.add(new KeptState.Step(false, (BindingRecord) binding));
     }
 
     @Override

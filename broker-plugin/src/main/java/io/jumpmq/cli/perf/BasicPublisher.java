@@ -3,10 +3,10 @@ package io.jumpmq.cli.perf;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.value.MessageProperties;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -72,7 +72,7 @@ final class BasicPublisher extends Publisher implements Link.Receiver {
                 null,
                 null,
                 null);
-        FrameWriter.content(out, 1, BasicProperties.encode(properties), new byte[plan.size()], link.frameMax());
+        FrameWriter.content(out, 1, PropertiesCodec.encode(properties), new byte[plan.size()], link.frameMax());
         byte[] bytes = new byte[out.readableBytes()];
         out.readBytes(bytes);
         return bytes;

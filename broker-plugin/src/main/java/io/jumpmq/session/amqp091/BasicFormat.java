@@ -1,7 +1,7 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.EncodedProperties;
+import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
@@ -29,7 +29,7 @@ public final class BasicFormat implements MessageFormat {
 
     /** A header that says this. */
     public MessageHeader header(MessageProperties properties) {
-        return new BasicHeader(BasicProperties.encode(properties));
+        return new BasicHeader(PropertiesCodec.encode(properties));
     }
 
     @Override
@@ -42,7 +42,7 @@ public final class BasicFormat implements MessageFormat {
             super(
                     encoded,
                     EncodedProperties.persistent(encoded),
-                    (BasicProperties.flags(encoded) & BasicProperties.HEADERS) != 0,
+                    (PropertiesCodec.flags(encoded) & PropertiesCodec.HEADERS) != 0,
                     EncodedProperties.priority(encoded),
                     EncodedProperties.expirationMillis(encoded));
         }
@@ -64,7 +64,7 @@ public final class BasicFormat implements MessageFormat {
 
         @Override
         public MessageProperties properties() {
-            return BasicProperties.decode(encoded());
+            return PropertiesCodec.decode(encoded());
         }
 
         @Override

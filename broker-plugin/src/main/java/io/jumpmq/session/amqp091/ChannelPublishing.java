@@ -2,9 +2,9 @@ package io.jumpmq.session.amqp091;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.EncodedProperties;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.Publisher;
 import io.jumpmq.broker.ReplyAddresses;
@@ -205,8 +205,8 @@ final class ChannelPublishing {
 
     /** Properties as they go on: direct replies get an address. */
     private MessageHeader admitted(MessageHeader header) {
-        int present = BasicProperties.flags(header.encoded());
-        if ((present & (BasicProperties.USER_ID | BasicProperties.EXPIRATION | BasicProperties.REPLY_TO)) == 0) {
+        int present = PropertiesCodec.flags(header.encoded());
+        if ((present & (PropertiesCodec.USER_ID | PropertiesCodec.EXPIRATION | PropertiesCodec.REPLY_TO)) == 0) {
             return header;
         }
         MessageProperties decoded = header.properties();

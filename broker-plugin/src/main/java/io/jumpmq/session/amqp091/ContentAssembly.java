@@ -1,7 +1,7 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.FrameReader;
+import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.session.HeldMemory;
 import io.jumpmq.value.AmqpException;
@@ -111,7 +111,7 @@ final class ContentAssembly {
         }
         byte[] taken = new byte[length];
         in.getBytes(index, taken);
-        BasicProperties.decode(taken); // Refuses what is malformed, before anybody relies on it.
+        PropertiesCodec.decode(taken); // Refuses what is malformed, before anybody relies on it.
         header = BasicFormat.INSTANCE.header(taken);
     }
 

@@ -76,7 +76,7 @@ class HeadersExchangeTest {
     private static final List<String> MATCHES = List.of("", "all", "any", "all-with-x", "any-with-x");
 
     /** A binding with what the model needs to know about it. */
-    private record Bound(Binding binding, String match, Map<String, Value> wanted) {}
+    private record Bound(BindingRecord binding, String match, Map<String, Value> wanted) {}
 
     @Test
     void itFindsWhatComparingEachBindingFinds() {
@@ -121,7 +121,7 @@ class HeadersExchangeTest {
         if (!match.isEmpty()) {
             arguments.put("x-match", match);
         }
-        return new Bound(new Binding(queue, "key", FieldTable.of(arguments)), match, wanted);
+        return new Bound(new BindingRecord(queue, "key", FieldTable.of(arguments)), match, wanted);
     }
 
     private static Map<String, Value> anyHeaders(SplittableRandom random, List<Value> values) {
@@ -174,7 +174,7 @@ class HeadersExchangeTest {
     void equalValuesMeetWhateverTheirType() {
         for (Value wanted : VALUES) {
             Router router = new HeadersExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
-            router.bind(new Binding(new Queue(0), "", FieldTable.of(fields(Map.of("h", wanted)))));
+            router.bind(new BindingRecord(new Queue(0), "", FieldTable.of(fields(Map.of("h", wanted)))));
             for (Value given : VALUES) {
                 assertThat(routed(router, Map.of("h", given)))
                         .as("%s wanted, %s given", wanted, given)
@@ -187,11 +187,11 @@ class HeadersExchangeTest {
     void anUnknownWayToMatchIsRefused() {
         Router router = new HeadersExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
         for (String match : MATCHES) {
-            router.validate(new Binding(
+            router.validate(new BindingRecord(
                     new Queue(0), "", match.isEmpty() ? FieldTable.EMPTY : FieldTable.of(Map.of("x-match", match))));
         }
         for (Object match : Arrays.asList("none", "ALL", "", 5)) {
-            Binding binding = new Binding(new Queue(0), "", FieldTable.of(Map.of("x-match", match)));
+            BindingRecord binding = new BindingRecord(new Queue(0), "", FieldTable.of(Map.of("x-match", match)));
             assertThatThrownBy(() -> router.validate(binding))
                     .isInstanceOf(RefusedException.class)
                     .hasMessageStartingWith("Invalid x-match field ");

@@ -52,10 +52,10 @@ class PlainExchangesTest {
         for (long seed = 0; seed < 300; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             Router router = type.create(new Declaration("/", "x", FieldTable.EMPTY));
-            List<Binding> bindings = new ArrayList<>();
+            List<BindingRecord> bindings = new ArrayList<>();
             for (int step = 0; step < 150; step++) {
                 if (bindings.isEmpty() || random.nextInt(3) > 0) {
-                    Binding binding = new Binding(
+                    BindingRecord binding = new BindingRecord(
                             queues.get(random.nextInt(queues.size())),
                             KEYS.get(random.nextInt(KEYS.size())),
                             random.nextBoolean() ? FieldTable.EMPTY : FieldTable.of(Map.of("n", random.nextInt(2))));
@@ -69,7 +69,7 @@ class PlainExchangesTest {
                 String key = KEYS.get(random.nextInt(KEYS.size()));
                 Set<Destination> expected = bindings.stream()
                         .filter(binding -> fits.test(binding.key(), key))
-                        .map(Binding::destination)
+                        .map(BindingRecord::destination)
                         .collect(Collectors.toSet());
                 assertThat(routed(router, key))
                         .as("seed %d, key '%s', %s", seed, key, bindings)

@@ -39,11 +39,11 @@ class TopicExchangeTest {
         for (long seed = 0; seed < 400; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             Router router = new TopicExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
-            List<Binding> bindings = new ArrayList<>();
+            List<BindingRecord> bindings = new ArrayList<>();
             List<Queue> queues = List.of(new Queue(0), new Queue(1), new Queue(2));
             for (int step = 0; step < 60; step++) {
                 if (bindings.isEmpty() || random.nextInt(3) > 0) {
-                    Binding binding = new Binding(
+                    BindingRecord binding = new BindingRecord(
                             queues.get(random.nextInt(3)),
                             words(random, WORDS.size()),
                             random.nextBoolean() ? FieldTable.EMPTY : FieldTable.of(Map.of("n", random.nextInt(2))));
@@ -85,9 +85,9 @@ class TopicExchangeTest {
         return found;
     }
 
-    private static Set<Destination> expected(List<Binding> bindings, String key) {
+    private static Set<Destination> expected(List<BindingRecord> bindings, String key) {
         Set<Destination> expected = new HashSet<>();
-        for (Binding binding : bindings) {
+        for (BindingRecord binding : bindings) {
             if (matches(split(binding.key()), split(key))) {
                 expected.add(binding.destination());
             }

@@ -3,8 +3,8 @@ package io.jumpmq.broker.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.EncodedProperties;
+import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.FieldTable;
@@ -91,8 +91,8 @@ class DeadLetterTest {
                 die(dead, DeathReason.REJECTED, "q1").message().header().properties();
 
         assertThat(after.headers()).isNotNull();
-        assertThat(EncodedProperties.withHeaders(BasicProperties.encode(after), FieldTable.EMPTY))
-                .isEqualTo(BasicProperties.encode(before));
+        assertThat(EncodedProperties.withHeaders(PropertiesCodec.encode(after), FieldTable.EMPTY))
+                .isEqualTo(PropertiesCodec.encode(before));
     }
 
     @Test

@@ -3,7 +3,7 @@ package io.jumpmq.session.amqp091;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.amqp.BasicProperties;
+import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.session.PingFormat;
@@ -49,7 +49,7 @@ class BasicFormatTest {
 
     @Test
     void whatIsNotChangedStaysAsItCame() {
-        byte[] came = BasicProperties.encode(ALL);
+        byte[] came = PropertiesCodec.encode(ALL);
         MessageHeader header = BasicFormat.INSTANCE.header(came);
         assertThat(header.encoded()).isSameAs(came);
         Message message = message(header);

@@ -3,10 +3,10 @@ package io.jumpmq.session.amqp091;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import io.netty.buffer.ByteBuf;
@@ -134,7 +134,7 @@ final class Conversation {
                 int start = FrameWriter.begin(out, FrameReader.HEADER, channel);
                 out.writeShort(Integer.parseInt(words.get("class", "60"))).writeShort(0);
                 out.writeLong(Long.parseLong(words.get("size", "0")));
-                out.writeBytes(BasicProperties.encode(properties(words)));
+                out.writeBytes(PropertiesCodec.encode(properties(words)));
                 FrameWriter.end(out, start);
             }
             case "body" -> {
@@ -303,7 +303,7 @@ final class Conversation {
             case FrameReader.HEADER -> {
                 fields.put("what", "header");
                 fields.put("size", String.valueOf(payload.getLong(4)));
-                MessageProperties properties = BasicProperties.decode(
+                MessageProperties properties = PropertiesCodec.decode(
                         ByteBufUtil.getBytes(payload, METHOD_HEADER, payload.readableBytes() - METHOD_HEADER));
                 fields.put("expiration", String.valueOf(properties.expiration()));
             }

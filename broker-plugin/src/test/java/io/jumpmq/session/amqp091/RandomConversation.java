@@ -2,10 +2,10 @@ package io.jumpmq.session.amqp091;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import io.netty.buffer.ByteBuf;
@@ -198,7 +198,7 @@ final class RandomConversation {
         FrameWriter.content(
                 out,
                 channel,
-                BasicProperties.encode(properties),
+                PropertiesCodec.encode(properties),
                 new byte[random.nextInt(1 << random.nextInt(1, 13))],
                 4_096);
         split(out);

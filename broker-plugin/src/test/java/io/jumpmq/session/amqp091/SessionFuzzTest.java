@@ -3,9 +3,9 @@ package io.jumpmq.session.amqp091;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
-import io.jumpmq.amqp.BasicProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.session.Connection;
 import io.jumpmq.session.ConnectionSettings;
 import io.netty.buffer.ByteBuf;
@@ -149,7 +149,7 @@ class SessionFuzzTest {
                     }
                 }
                 case FrameReader.HEADER ->
-                    BasicProperties.decode(ByteBufUtil.getBytes(payload, 12, payload.readableBytes() - 12));
+                    PropertiesCodec.decode(ByteBufUtil.getBytes(payload, 12, payload.readableBytes() - 12));
                 case FrameReader.BODY, FrameReader.HEARTBEAT -> {}
                 default -> throw new AssertionError("a frame of type " + reader.type());
             }

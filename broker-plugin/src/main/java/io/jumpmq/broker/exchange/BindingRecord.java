@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param table its arguments
  */
-public record Binding(Destination destination, String key, FieldTable table) implements io.jumpmq.plugin.Binding {
+public record BindingRecord(Destination destination, String key, FieldTable table) implements io.jumpmq.plugin.Binding {
     @Override
     public Map<String, @Nullable Object> arguments() {
         return PlainValues.of(table);

@@ -11,7 +11,7 @@ import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
 /** The properties of a content as they are encoded: two octets of flags, then the values that are there. */
-public final class BasicProperties {
+public final class PropertiesCodec {
     /** Flag of each property, in their order on the wire; the last bit would announce more flags, which do not exist. */
     public static final int CONTENT_TYPE = 1 << 15;
 
@@ -30,7 +30,7 @@ public final class BasicProperties {
     public static final int CLUSTER_ID = 1 << 2;
     private static final int MORE_FLAGS = 3;
 
-    private BasicProperties() {}
+    private PropertiesCodec() {}
 
     /**
      * Decodes properties.
