@@ -2,6 +2,14 @@
 groups:
   - name: jumpmq-rings
     rules:
+      - alert: JumpMqRingKeysDown
+        expr: max by (job, vhost, exchange) (jumpmq_ring_down_ratio) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the keys of exchange {{ $labels.exchange }} in {{ $labels.vhost }} go to queues that are down"
+          description: "Their messages are nacked, or dropped if published without confirms. 'jumpmq ring show {{ $labels.exchange }}' names the queues: start their node, or set their weights to 0."
       - alert: JumpMqRingIsEmpty
         expr: increase(jumpmq_ring_unroutable_total[5m]) > 0
         labels:

@@ -3,6 +3,7 @@ package io.jumpmq.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -37,6 +38,22 @@ final class LiveRing {
 
     JsonNode uniformity() {
         return get(path("uniformity"));
+    }
+
+    /** The state of its destinations. */
+    RingHealth health() {
+        return new RingHealth(uniformity(), List.of());
+    }
+
+    /** The state of the destinations that a change involves, including queues that are not on the ring yet. */
+    RingHealth health(RingChange<String> change) {
+        boolean adds = !change.before()
+                .weights()
+                .keySet()
+                .containsAll(change.after().weights().keySet());
+        return adds
+                ? new RingHealth(uniformity(), get(ManagementClient.path("queues", vhost) + "?columns=name,state,node"))
+                : health();
     }
 
     JsonNode history() {

@@ -58,14 +58,16 @@ final class RingCheckCommand implements Callable<Integer> {
         boolean isSound = bindings.equals(state.weights());
         JsonNode nodes = ring.nodes();
         boolean isSame = nodes.path("verdict").asText().equals("same");
+        RingHealth health = ring.health();
         if (format == Format.json) {
             ObjectNode json = Json.MAPPER.createObjectNode();
             json.put("exchange", ring.title());
             json.put("sound", isSound);
+            health.addOutageTo(json);
             json.setAll((ObjectNode) nodes);
             console.print(Json.pretty(json));
         } else if (isSound) {
-            console.print(sound(ring.title(), state) + RingReport.nodes(nodes));
+            console.print(sound(ring.title(), state) + health.banner() + RingReport.nodes(nodes));
         } else {
             console.print(ring.title() + " is not sound: its bindings have the weights " + shown(bindings)
                     + ", its array has " + shown(state.weights()) + "\n");

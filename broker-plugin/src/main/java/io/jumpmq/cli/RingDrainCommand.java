@@ -56,6 +56,7 @@ final class RingDrainCommand implements Callable<Integer> {
         if (before.weights().containsKey(name)) {
             RingPlan<String> plan = RingPlan.of(before, Map.of(name, 0));
             console.print(RingReport.plan(ring.title(), plan));
+            ring.health().warnOf(plan.change(), console);
             if (!consent.given(console, plan.change().movement().total())) {
                 return JumpMqCommand.NO;
             }

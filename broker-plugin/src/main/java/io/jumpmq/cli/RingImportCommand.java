@@ -48,6 +48,7 @@ final class RingImportCommand implements Callable<Integer> {
         RingState<String> before = ring.state();
         RingChange<String> change = new RingChange<>(before, wanted);
         console.print(RingReport.difference(change));
+        ring.health(change).warnOf(change, console);
         if (dryRun || RingFile.digest(before).equals(RingFile.digest(wanted))) {
             return JumpMqCommand.OK;
         }

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -73,7 +75,8 @@ final class RingLocateCommand implements Callable<Integer> {
     /** What prints where keys go; takes the exchange off the arguments if it is among them. */
     private Keys.Taker printer(List<String> keys) {
         if (file == null && exchange == null && buckets != null) {
-            return printer(RingArguments.algorithm(algorithm), RingArguments.buckets(buckets), null);
+            return printer(
+                    RingArguments.algorithm(algorithm), RingArguments.buckets(buckets), null, RingHealth.UNKNOWN);
         }
         if (algorithm != null || buckets != null || (file != null && exchange != null)) {
             throw new UsageException(
@@ -82,22 +85,24 @@ final class RingLocateCommand implements Callable<Integer> {
                             : "a ring says it all: leave out --algorithm and --buckets");
         }
         if (file != null) {
-            return printer(file.toString(), RingFile.read(file));
+            return printer(file.toString(), RingFile.read(file), RingHealth.UNKNOWN);
         }
         String name = exchange != null ? exchange : RingArguments.required(keys.isEmpty() ? null : keys.remove(0));
-        return printer(name, broker.ring(name).state());
+        LiveRing ring = broker.ring(name);
+        return printer(name, ring.state(), ring.health());
     }
 
-    private Keys.Taker printer(String title, RingState<String> ring) {
+    private Keys.Taker printer(String title, RingState<String> ring, RingHealth health) {
         if (ring.bucketCount() == 0) {
             throw new UsageException(title + " is an empty ring: it routes no key");
         }
-        return printer(ring.algorithm(), ring.bucketCount(), ring);
+        return printer(ring.algorithm(), ring.bucketCount(), ring, health);
     }
 
-    private Keys.Taker printer(HashAlgorithm by, int count, @Nullable RingState<String> ring) {
+    private Keys.Taker printer(HashAlgorithm by, int count, @Nullable RingState<String> ring, RingHealth health) {
         OutputStream out = console.out();
         Keys.Taker[] decoder = new Keys.Taker[1];
+        Set<String> reported = new HashSet<>();
         long[] hash = new long[1];
         decoder[0] = Keys.decodingHex((bytes, offset, length) -> hash[0] = by.hash(bytes, offset, length));
         return (bytes, offset, length) -> {
@@ -118,6 +123,10 @@ final class RingLocateCommand implements Callable<Integer> {
                 out.write('\n');
             } catch (IOException e) {
                 throw new Console.ClosedOutputException(e);
+            }
+            String destination = ring == null ? null : ring.destinationAt(bucket);
+            if (destination != null && health.isDown(destination) && reported.add(destination)) {
+                console.complain("warning: " + health.listed(List.of(destination)) + " is down");
             }
         };
     }

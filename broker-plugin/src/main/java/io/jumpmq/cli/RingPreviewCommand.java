@@ -53,7 +53,9 @@ final class RingPreviewCommand implements Callable<Integer> {
         }
         LiveRing ring = broker.ring(wanted.exchange());
         RingPlan<String> plan = RingArguments.plan(ring.state(), wanted.weights());
-        console.print(RingReport.preview(ring.title(), plan, ring.nodes(), format));
+        RingHealth health = ring.health(plan.change());
+        console.print(RingReport.preview(ring.title(), plan, ring.nodes(), health, format));
+        health.warnOf(plan.change(), console);
         return JumpMqCommand.OK;
     }
 }

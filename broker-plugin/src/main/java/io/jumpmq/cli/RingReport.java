@@ -26,8 +26,8 @@ final class RingReport {
 
     private RingReport() {}
 
-    static String show(String title, RingState<String> state) {
-        StringBuilder text = new StringBuilder(head(title, state));
+    static String show(String title, RingState<String> state, RingHealth health) {
+        StringBuilder text = new StringBuilder(head(title, state)).append(health.banner());
         Map<String, Integer> weights = state.weights();
         int width = nameWidth(weights.keySet());
         int max = weights.values().stream().mapToInt(Integer::intValue).max().orElse(1);
@@ -38,12 +38,13 @@ final class RingReport {
                 .append(String.format(
                         Locale.ROOT, "  %6d  %6s  ", weight, percent((double) weight / state.bucketCount())))
                 .append(bar((double) weight / max))
+                .append(health.mark(name))
                 .append('\n'));
-        return text.toString();
+        return text.append(health.table()).toString();
     }
 
-    /** What the broker has seen: the answer of its uniformity resource. */
-    static String observed(JsonNode uniformity) {
+    /** The observed shares of each destination. */
+    private static String observed(JsonNode uniformity) {
         StringBuilder text = new StringBuilder();
         List<String> names = new ArrayList<>();
         for (JsonNode destination : uniformity.path("destinations")) {
@@ -66,9 +67,26 @@ final class RingReport {
                             destination.path("sampled_keys").asLong(),
                             optionalPercent(destination.path("sampled_share"))));
         }
+        return text.toString();
+    }
+
+    /** What the nodes have routed: the answer of the uniformity resource. */
+    static String traffic(JsonNode uniformity, boolean byDestination) {
+        StringBuilder text = new StringBuilder(byDestination ? observed(uniformity) : "");
         text.append(String.format(
                 Locale.ROOT,
-                "%nkeys          about %,d different ones, %,d of them sampled%n",
+                "%nmessages      %,d routed, %,d unroutable since epoch %d%n",
+                uniformity.path("routed").asLong(),
+                uniformity.path("unroutable").asLong(),
+                uniformity.path("epoch").asLong()));
+        for (JsonNode node : uniformity.path("unanswered_nodes")) {
+            text.append("incomplete    node ")
+                    .append(printable(node.asText()))
+                    .append(" has not answered: its messages and keys are not counted\n");
+        }
+        text.append(String.format(
+                Locale.ROOT,
+                "keys          about %,d different ones, %,d of them sampled%n",
                 uniformity.path("distinct_keys").asLong(),
                 uniformity.path("sampled_keys").asLong()));
         if (uniformity.path("p_value").isNumber()) {
@@ -95,9 +113,14 @@ final class RingReport {
     }
 
     private static String shownDestination(JsonNode destination) {
-        return RingFile.shown(RingFile.name(
+        return RingFile.shown(nameOf(destination));
+    }
+
+    /** The name that {@link RingFile} gives to a destination of the broker's documents. */
+    static String nameOf(JsonNode destination) {
+        return RingFile.name(
                 destination.path("destination").asText(),
-                destination.path("destination_type").asText().equals("exchange")));
+                destination.path("destination_type").asText().equals("exchange"));
     }
 
     private static String optionalPercent(JsonNode share) {
@@ -105,7 +128,7 @@ final class RingReport {
     }
 
     /** No control characters, which a terminal would obey. */
-    private static String printable(String text) {
+    static String printable(String text) {
         return text.replaceAll("\\p{Cntrl}", "\uFFFD");
     }
 
@@ -131,9 +154,10 @@ final class RingReport {
     }
 
     /** A plan, and what the ring that it starts from is on each node. */
-    static String preview(String title, RingPlan<String> plan, JsonNode nodes, Format format) {
+    static String preview(String title, RingPlan<String> plan, JsonNode nodes, RingHealth health, Format format) {
         if (format == Format.json) {
             Map<String, Object> json = json(plan.change(), plan.commands());
+            json.put("moved_to_down", health.movedToDown(plan.change()));
             nodes.properties().forEach(field -> json.put(field.getKey(), field.getValue()));
             return Json.pretty(json);
         }

@@ -85,6 +85,7 @@ final class RingSetCommand implements Callable<Integer> {
         }
         RingPlan<String> plan = RingArguments.plan(before, wanted.weights());
         console.print(RingReport.plan(wanted.exchange(), plan, format));
+        ring.health(plan.change()).warnOf(plan.change(), console);
         if (dryRun || plan.commands().isEmpty()) {
             return JumpMqCommand.OK;
         }

@@ -1,6 +1,6 @@
 package io.jumpmq.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.ring.RingState;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -13,7 +13,11 @@ import picocli.CommandLine.Parameters;
 /** {@code jumpmq ring show}: who owns which share. */
 @Command(
         name = "show",
-        description = "Draws who owns which share of a ring: of a running broker's exchange, or in a file.",
+        description = {
+            "Shows each destination's share of a ring: of a running broker's exchange, or in a file.",
+            "For a running broker also the node, state, backlog and consumers of each destination, the share of keys that is"
+                    + " down, and the message counts of the whole cluster."
+        },
         mixinStandardHelpOptions = true)
 final class RingShowCommand implements Callable<Integer> {
     private final Console console;
@@ -24,9 +28,7 @@ final class RingShowCommand implements Callable<Integer> {
     @Option(names = "--file", paramLabel = "RING", description = "A ring file.")
     private @Nullable Path file;
 
-    @Option(
-            names = "--observed",
-            description = "Also which shares of messages and keys the broker has seen, and whether they are even.")
+    @Option(names = "--observed", description = "Also the observed share of messages and keys of each destination.")
     private boolean observed;
 
     @Mixin
@@ -45,25 +47,25 @@ final class RingShowCommand implements Callable<Integer> {
             if (exchange != null || observed) {
                 throw new UsageException("a file is no running broker: leave out --file, or EXCHANGE and --observed");
             }
-            print(file.toString(), RingFile.read(file));
+            print(file.toString(), RingFile.read(file), RingHealth.UNKNOWN);
             return JumpMqCommand.OK;
         }
         LiveRing ring = broker.ring(RingArguments.required(exchange));
-        if (!observed) {
-            print(ring.title(), ring.state());
-            return JumpMqCommand.OK;
-        }
-        JsonNode uniformity = ring.uniformity();
-        if (format == Format.json) {
-            console.print(Json.pretty(uniformity));
+        if (observed && format == Format.json) {
+            console.print(Json.pretty(ring.uniformity()));
         } else {
-            print(ring.title(), ring.state());
-            console.print(RingReport.observed(uniformity));
+            print(ring.title(), ring.state(), ring.health());
         }
         return JumpMqCommand.OK;
     }
 
-    private void print(String title, RingState<String> state) {
-        console.print(format == Format.json ? Json.pretty(RingReport.json(state)) : RingReport.show(title, state));
+    private void print(String title, RingState<String> state, RingHealth health) {
+        if (format == Format.json) {
+            ObjectNode json = Json.MAPPER.valueToTree(RingReport.json(state));
+            health.addTo(json);
+            console.print(Json.pretty(json));
+        } else {
+            console.print(RingReport.show(title, state, health) + health.traffic(observed));
+        }
     }
 }

@@ -248,7 +248,8 @@ public final class ManagementServer implements AutoCloseable {
         new HealthResources(node, channel).addTo(routes);
         new ConnectionResources(node, gathering, statistics).addTo(routes);
         new ExchangeResources(gathering, statistics, channel, node.format()).addTo(routes);
-        new QueueResources(new QueueDocuments(node, gathering, statistics, channel), channel).addTo(routes);
+        QueueDocuments queues = new QueueDocuments(node, gathering, statistics, channel);
+        new QueueResources(queues, channel).addTo(routes);
         new HomeResources(node).addTo(routes);
         new BindingResources(node).addTo(routes);
         new AccessResources(node, gathering, statistics).addTo(routes);
@@ -259,7 +260,7 @@ public final class ManagementServer implements AutoCloseable {
         new GlobalParameterResources(node).addTo(routes);
         new FeatureFlagResources().addTo(routes);
         new DefinitionResources(new Definitions(node)).addTo(routes);
-        new RingResources(node, gathering).addTo(routes);
+        new RingResources(node, gathering, queues).addTo(routes);
     }
 
     private HttpHandler beforeLogin(HttpHandler api) {

@@ -31,7 +31,7 @@ final class Metrics {
         this.totals = new TotalMetrics(node, statistics, sums);
         this.messages = new MessageMetrics(sums);
         this.objects = new ObjectMetrics(node, statistics);
-        this.rings = new RingMetrics(node.broker());
+        this.rings = new RingMetrics(node);
         this.store = new StoreMetrics(node.broker());
         this.cluster = new ClusterMetrics(node);
         this.stores = node.dataDirectory() != null;

@@ -46,22 +46,12 @@ final class RingDocuments {
     }
 
     /** The whole array, as runs of indexes into the destinations. */
-    static Map<String, @Nullable Object> whole(RingState<RingMember> state) {
-        Map<String, @Nullable Object> map = head(state);
+    static List<int[]> runs(RingState<RingMember> state) {
         Map<RingMember, Integer> index = new LinkedHashMap<>();
-        List<Map<String, @Nullable Object>> destinations = new ArrayList<>();
-        state.weights().forEach((member, weight) -> {
-            index.put(member, index.size());
-            Map<String, @Nullable Object> destination = destination(member);
-            destination.put("weight", weight);
-            destination.put("share", share(weight, state));
-            destinations.add(destination);
-        });
+        state.weights().keySet().forEach(member -> index.put(member, index.size()));
         List<int[]> runs = new ArrayList<>();
         state.forEachRun((member, length) -> runs.add(new int[] {index.getOrDefault(member, -1), length}));
-        map.put("destinations", destinations);
-        map.put("buckets", runs);
-        return map;
+        return runs;
     }
 
     /** What tells one state from another. */
@@ -74,13 +64,13 @@ final class RingDocuments {
     }
 
     /** A change: which commands it takes, which share of keys moves from whom to whom. */
-    static Map<String, @Nullable Object> change(RingChange<RingMember> change) {
+    static Map<String, @Nullable Object> change(RingChange<RingMember> change, RingReachability reachability) {
         RingState<RingMember> before = change.before();
         RingState<RingMember> after = change.after();
         List<Map<String, @Nullable Object>> destinations = new ArrayList<>();
         List<Map<String, @Nullable Object>> commands = new ArrayList<>();
         change.weights().forEach((member, weight) -> {
-            Map<String, @Nullable Object> destination = destination(member);
+            Map<String, @Nullable Object> destination = reachability.document(member);
             destination.put("weight_before", weight.before());
             destination.put("weight_after", weight.after());
             destination.put("share_before", share(weight.before(), before));
@@ -99,6 +89,7 @@ final class RingDocuments {
         map.put("before", head(before));
         map.put("after", head(after));
         map.put("moved", movement.total());
+        map.put("moved_to_down", reachability.movedToDown(change));
         map.put("commands", commands);
         map.put("flows", movement.flows().stream().map(RingDocuments::flow).toList());
         map.put("destinations", destinations);

@@ -1,6 +1,5 @@
 package io.jumpmq.management;
 
-import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -18,21 +17,30 @@ final class RingMetrics {
     /** Destinations of rings, in all, that get series of their own. */
     private static final int MAX_MEMBERS = 1000;
 
-    private final Broker broker;
+    private final Node node;
 
-    RingMetrics(Broker broker) {
-        this.broker = broker;
+    RingMetrics(Node node) {
+        this.node = node;
     }
 
     void addTo(MetricFamilies families) {
         int left = MAX_MEMBERS;
         int omitted = 0;
-        for (VirtualHost vhost : broker.catalog().vhosts()) {
+        RingReachability reachability = new RingReachability(node);
+        for (VirtualHost vhost : node.broker().catalog().vhosts()) {
             for (ExchangeRecord exchange : vhost.exchanges()) {
                 if (exchange.router() instanceof ConsistentHashRouter router) {
                     RingState<RingMember> state = router.state();
                     Map<RingMember, Integer> weights = state.weights();
                     ring(families, exchange, router, state, weights);
+                    families.gauge(
+                            "ring_down_ratio",
+                            "Share of all keys whose destination this node cannot reach",
+                            reachability.downShare(state),
+                            "vhost",
+                            exchange.vhost(),
+                            "exchange",
+                            exchange.name());
                     for (Map.Entry<RingMember, Integer> member : weights.entrySet()) {
                         if (left-- > 0) {
                             member(families, exchange, state, member.getKey(), member.getValue());

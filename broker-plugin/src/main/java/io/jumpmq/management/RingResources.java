@@ -10,15 +10,12 @@ import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
-import io.jumpmq.broker.exchange.HotKeys;
 import io.jumpmq.broker.exchange.RingHistory;
 import io.jumpmq.broker.exchange.RingMember;
-import io.jumpmq.metrics.ChiSquared;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.security.Permission.Operation;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -36,19 +33,19 @@ import org.slf4j.LoggerFactory;
 /** {@code /rings}: the rings of consistent-hash exchanges, which no other broker shows. */
 final class RingResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.ring");
-    private static final double ALPHA = 0.001;
-    private static final double HOT = 0.01;
 
     /** Weights are changed one after the other, so that what is answered is what has happened. */
     private final ReentrantLock changing = new ReentrantLock();
 
     private final Node node;
+    private final RingStatus status;
 
     /** What a ring is on each node. */
     private final Function<Call, List<Gathering.Part>> views;
 
-    RingResources(Node node, Gathering gathering) {
+    RingResources(Node node, Gathering gathering, QueueDocuments queues) {
         this.node = node;
+        this.status = new RingStatus(node, gathering, queues, RingResources::router);
         this.views = gathering.each("/rings/{vhost}/{exchange}/nodes", this::view);
     }
 
@@ -65,14 +62,18 @@ final class RingResources {
                 .get(ring + "/locate", this::locate)
                 .ask(ring + "/preview", Call::visibleVhost, this::preview)
                 .putLarge(ring + "/weights", Call::vhost, this::setWeights)
-                .get(ring + "/uniformity", call -> Listing.of(call, uniformity(router(call))))
+                .get(ring + "/uniformity", call -> {
+                    ConsistentHashRouter router = router(call);
+                    return Listing.of(call, status.document(call, router, router.state()));
+                })
                 .get(ring + "/history", call -> Answer.of(history(router(call))))
                 .get(ring + "/history/{epoch}/revert", call -> {
                     VirtualHost vhost = call.visibleVhost();
                     Command.RingArray array = before(call, router(call, vhost));
                     RingState<RingMember> now = router(call, vhost).state();
                     return Answer.of(RingDocuments.change(
-                            new RingChange<>(now, Rings.restored(vhost, call.at("exchange"), array))));
+                            new RingChange<>(now, Rings.restored(vhost, call.at("exchange"), array)),
+                            new RingReachability(node)));
                 })
                 .post(ring + "/history/{epoch}/revert", Call::vhost, call -> {
                     VirtualHost vhost = call.vhost();
@@ -110,6 +111,7 @@ final class RingResources {
                 .forEach(all::add));
         Comparator<ExchangeRecord> order =
                 Comparator.comparing(ExchangeRecord::vhost).thenComparing(ExchangeRecord::name);
+        RingReachability reachability = new RingReachability(node);
         return Listing.of(call, all, order, ExchangeRecord::name, exchange -> {
             RingState<RingMember> state = ((ConsistentHashRouter) exchange.router()).state();
             Map<String, @Nullable Object> map = new LinkedHashMap<>();
@@ -118,11 +120,12 @@ final class RingResources {
             map.put("algorithm", state.algorithm().toString());
             map.putAll(RingDocuments.head(state));
             map.put("destinations", state.weights().size());
+            map.put("down_share", reachability.downShare(state));
             return map;
         });
     }
 
-    private static Map<String, @Nullable Object> whole(Call call) {
+    private Map<String, @Nullable Object> whole(Call call) {
         ConsistentHashRouter router = router(call);
         RingState<RingMember> state = router.state();
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
@@ -130,7 +133,9 @@ final class RingResources {
         map.put("exchange", call.at("exchange"));
         map.put("algorithm", state.algorithm().toString());
         map.put("hash_on", router.hashedOn());
-        map.putAll(RingDocuments.whole(state));
+        map.putAll(RingDocuments.head(state));
+        map.putAll(status.document(call, router, state));
+        map.put("buckets", RingDocuments.runs(state));
         return map;
     }
 
@@ -149,7 +154,7 @@ final class RingResources {
         map.put("hash", HexFormat.of().toHexDigits(hash));
         map.put("bucket", bucket);
         map.put("bucket_count", state.bucketCount());
-        map.putAll(RingDocuments.destination(state.destinationAt(bucket)));
+        map.putAll(new RingReachability(node).document(state.destinationAt(bucket)));
         map.put("epoch", state.epoch());
         return Answer.of(map);
     }
@@ -208,7 +213,7 @@ final class RingResources {
         VirtualHost vhost = call.visibleVhost();
         router(call, vhost);
         return Answer.of(RingDocuments.change(
-                Rings.plan(vhost, call.at("exchange"), weights(call.json())).change()));
+                Rings.plan(vhost, call.at("exchange"), weights(call.json())).change(), new RingReachability(node)));
     }
 
     private Answer setWeights(Call call) {
@@ -293,7 +298,7 @@ final class RingResources {
         if (call.awaitsAll()) {
             call.awaitAll();
         }
-        Map<String, @Nullable Object> document = RingDocuments.change(change);
+        Map<String, @Nullable Object> document = RingDocuments.change(change, new RingReachability(node));
         document.putAll(RingAgreement.of(views.apply(call.withoutBody())));
         return Answer.of(document);
     }
@@ -350,85 +355,6 @@ final class RingResources {
             map.put("moved", entry.change().movement().total());
             map.put("bucket_count", after.bucketCount());
             map.put("changes", changes);
-            all.add(map);
-        }
-        return all;
-    }
-
-    // Observation.
-
-    private static Map<String, @Nullable Object> uniformity(ConsistentHashRouter router) {
-        RingState<RingMember> state = router.state();
-        List<RingMember> members = new ArrayList<>(state.weights().keySet());
-        int[] weights =
-                state.weights().values().stream().mapToInt(Integer::intValue).toArray();
-        Map<RingMember, Integer> index = new HashMap<>();
-        members.forEach(member -> index.put(member, index.size()));
-        long[] routed = members.stream()
-                .mapToLong(member -> member.routed().since(state.epoch()))
-                .toArray();
-        long[] sampled = new long[members.size()];
-        long sampledInAll = 0;
-        for (long hash : router.keys().hashes()) {
-            RingMember member = state.destinationOf(hash);
-            Integer at = member == null ? null : index.get(member);
-            if (at != null) {
-                sampled[at]++;
-                sampledInAll++;
-            }
-        }
-        long routedInAll = Arrays.stream(routed).sum();
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("epoch", state.epoch());
-        map.put("bucket_count", state.bucketCount());
-        map.put("routed", routedInAll);
-        map.put("unroutable", router.unroutable().since(state.epoch()));
-        map.put("distinct_keys", router.keys().distinct());
-        map.put("sampled_keys", sampledInAll);
-        test(map, sampled, weights);
-        List<Map<String, @Nullable Object>> destinations = new ArrayList<>();
-        for (int i = 0; i < members.size(); i++) {
-            Map<String, @Nullable Object> destination = RingDocuments.destination(members.get(i));
-            destination.put("weight", weights[i]);
-            destination.put("share", RingDocuments.share(weights[i], state));
-            destination.put("routed", routed[i]);
-            destination.put("routed_share", routedInAll == 0 ? null : (double) routed[i] / routedInAll);
-            destination.put("sampled_keys", sampled[i]);
-            destination.put("sampled_share", sampledInAll == 0 ? null : (double) sampled[i] / sampledInAll);
-            destinations.add(destination);
-        }
-        map.put("destinations", destinations);
-        map.put("hot_keys", hotKeys(router, state));
-        return map;
-    }
-
-    private static void test(Map<String, @Nullable Object> map, long[] sampled, int[] weights) {
-        ChiSquared test = null;
-        try {
-            test = ChiSquared.of(sampled, weights);
-        } catch (IllegalArgumentException e) {
-            // Too few keys, or places: said by the verdict.
-        }
-        map.put("chi_squared", test == null ? null : test.statistic());
-        map.put("degrees_of_freedom", test == null ? null : test.degreesOfFreedom());
-        map.put("p_value", test == null ? null : test.pValue());
-        map.put("cramers_v", test == null ? null : test.cramersV());
-        map.put("max_to_mean", test == null ? null : test.maxToMean());
-        map.put("alpha", ALPHA);
-        map.put("verdict", test == null ? "too few keys" : test.pValue() >= ALPHA ? "uniform" : "not uniform");
-    }
-
-    private static List<Map<String, @Nullable Object>> hotKeys(
-            ConsistentHashRouter router, RingState<RingMember> state) {
-        List<Map<String, @Nullable Object>> all = new ArrayList<>();
-        for (HotKeys.HotKey hot : router.hotKeys().atLeast(HOT)) {
-            RingMember member = state.destinationOf(router.hash(hot.key()));
-            Map<String, @Nullable Object> map = new LinkedHashMap<>();
-            map.put("key", new String(hot.key(), UTF_8));
-            map.put("share", hot.share());
-            if (member != null) {
-                map.putAll(RingDocuments.destination(member));
-            }
             all.add(map);
         }
         return all;

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.exchange;
 
 import java.util.Arrays;
+import java.util.stream.LongStream;
 
 /**
  * A bounded, even sample of the different keys that a ring has seen, by their hashes: those whose mark, another hash of the
@@ -23,6 +24,33 @@ public final class KeySample {
     private volatile long bound = Long.MAX_VALUE;
 
     private int size;
+
+    /**
+     * A sample at one moment.
+     *
+     * @param hashes of all keys seen whose marks are at most {@code bound}
+     */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    public record Snapshot(long bound, long[] hashes) {
+        /** The sample of no keys. */
+        public static final Snapshot EMPTY = new Snapshot(Long.MAX_VALUE, new long[0]);
+
+        /** The sample of the keys that either has seen. Only below the lower bound do both hold every key. */
+        public Snapshot union(Snapshot other) {
+            long lower = Math.min(bound, other.bound);
+            return new Snapshot(
+                    lower,
+                    LongStream.concat(Arrays.stream(hashes), Arrays.stream(other.hashes))
+                            .filter(hash -> mark(hash) <= lower)
+                            .distinct()
+                            .toArray());
+        }
+
+        /** As {@link KeySample#distinct}. */
+        public long distinct() {
+            return estimate(hashes.length, bound);
+        }
+    }
 
     /** Notes a key's hash. */
     void see(long hash) {
@@ -94,8 +122,17 @@ public final class KeySample {
         return Arrays.stream(table).filter(hash -> hash != 0).toArray();
     }
 
+    /** A copy that can be combined with the samples of other nodes. */
+    public synchronized Snapshot snapshot() {
+        return new Snapshot(bound, hashes());
+    }
+
     /** About how many different keys there have been; exact as long as all are kept. */
     public synchronized long distinct() {
+        return estimate(size, bound);
+    }
+
+    private static long estimate(int size, long bound) {
         return bound == Long.MAX_VALUE ? size : Math.round(size * (Long.MAX_VALUE / (double) bound));
     }
 }
