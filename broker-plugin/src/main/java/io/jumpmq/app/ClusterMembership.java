@@ -3,6 +3,7 @@ package io.jumpmq.app;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.QueuePlacement;
 import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
@@ -52,6 +53,9 @@ final class ClusterMembership implements AutoCloseable {
 
     private static final long HANDOVER_MILLIS = 2_000;
 
+    /** How long a stop waits for the deletion of its transient queues: long enough for an election. */
+    private static final long RELEASE_MILLIS = 3_000;
+
     private final ClusterSettings settings;
     private final CompletableFuture<?> givenUp;
     private final Loop catalogLoop;
@@ -91,14 +95,16 @@ final class ClusterMembership implements AutoCloseable {
                 settings.tlsContext());
         int port = links.listen(settings.listen());
         self = new Member(incarnation.node(), name, settings.host(), port, version);
-        node = new ClusterNode(new ClusterNode.Wiring(
-                self,
-                incarnation,
-                catalogLoop,
-                links,
-                new Questions(links, catalogLoop),
-                store.catalogRecorder(),
-                new SecureRandom()));
+        node = new ClusterNode(
+                new ClusterNode.Wiring(
+                        self,
+                        incarnation,
+                        catalogLoop,
+                        links,
+                        new Questions(links, catalogLoop),
+                        store.catalogRecorder(),
+                        new SecureRandom()),
+                settings.timeouts());
         queues = new ClusterQueues(incarnation, loops.loops(), formats, new DeferredLinks(links, begun));
     }
 
@@ -126,10 +132,13 @@ final class ClusterMembership implements AutoCloseable {
      * Takes part from now on: as the member that the node was, or as a new one. Returns when it has caught up; a member that reaches too
      * few others does not wait for long.
      */
-    void begin(Broker broker, StartReport report) throws IOException {
+    void begin(Broker broker, ClientConnections connections, StartReport report) throws IOException {
         begun.complete(null);
         queues.serve(broker, self.name());
-        RunningBroker.onLoop(catalogLoop, () -> node.share(broker));
+        RunningBroker.onLoop(catalogLoop, () -> {
+            node.share(broker);
+            node.watch(connections);
+        });
         DiskRaftStore.Opened opened = store.openRaftStore(new EngineCodec());
         if (opened.restored().isPresent()) {
             RunningBroker.onLoop(
@@ -336,6 +345,9 @@ final class ClusterMembership implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        node.releaseTransientQueues()
+                .completeOnTimeout(null, RELEASE_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
         handOver();
         RunningBroker.onLoop(catalogLoop, node::stop);
         links.close();

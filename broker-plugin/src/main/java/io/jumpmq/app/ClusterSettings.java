@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.cluster.ClusterTimeouts;
 import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.config.Address;
 import io.jumpmq.config.ClusterOptions;
@@ -45,7 +46,8 @@ record ClusterSettings(
         boolean founds,
         boolean pausesInMinority,
         boolean awaitsAll,
-        boolean spreadsQueues) {
+        boolean spreadsQueues,
+        ClusterTimeouts timeouts) {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
     private static final int SAFE_LENGTH = 16;
     private static final int DEFAULT_PORT = 25_672;
@@ -100,7 +102,8 @@ record ClusterSettings(
                 seeds.founds,
                 pauses(settings),
                 settings.get(ClusterOptions.AWAIT).equals("all"),
-                spreads(settings));
+                spreads(settings),
+                timeouts(settings));
     }
 
     private static String reasons(Settings settings) {
@@ -165,6 +168,16 @@ record ClusterSettings(
                 .isPresent();
     }
 
+    private static ClusterTimeouts timeouts(Settings settings) {
+        boolean awaitsOnlySelf = settings.isSet(ClusterOptions.AWAIT)
+                && settings.get(ClusterOptions.AWAIT).equals("self");
+        return new ClusterTimeouts(
+                settings.find(ClusterOptions.PROPAGATION_TIMEOUT)
+                        .map(Integer::longValue)
+                        .orElse(awaitsOnlySelf ? 0 : ClusterTimeouts.DEFAULT.propagationMillis()),
+                settings.get(ClusterOptions.EXCLUSIVE_QUEUE_TIMEOUT));
+    }
+
     /** Reads the files for TLS; null: links are plain. */
     @Nullable SSLContext tlsContext() throws IOException {
         return tls == null
@@ -184,7 +197,8 @@ record ClusterSettings(
                 false,
                 pausesInMinority,
                 awaitsAll,
-                spreadsQueues);
+                spreadsQueues,
+                timeouts);
     }
 
     // Whom a new node asks.

@@ -2,6 +2,7 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Load;
+import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.CatalogRecorder;
@@ -9,6 +10,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.NoQuorumException;
+import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
@@ -78,11 +80,12 @@ public final class ClusterNode implements Cluster {
     private final ClusterCatalogLog log;
     private final Peers peers;
     private final Introductions introductions;
+    private final AppliedWaits waits;
+    private final Evictions evictions;
+    private final long propagationMillis;
 
     /** What others have told of themselves. */
     private final Map<NodeId, Heard> heard = new HashMap<>();
-
-    private final List<Awaiting> awaiting = new ArrayList<>();
 
     /** Who wants to be told when this node has come so far. */
     private final Set<Watcher> watchers = new LinkedHashSet<>();
@@ -97,6 +100,7 @@ public final class ClusterNode implements Cluster {
     private volatile boolean isInMinority;
     private volatile long appliedIndex;
     private @Nullable Broker broker;
+    private @Nullable LocalOwners owners;
     private Peers.@Nullable Position told;
     private int quietTicks;
     private boolean wasMember;
@@ -106,15 +110,17 @@ public final class ClusterNode implements Cluster {
 
     private record Watcher(NodeId node, long index) {}
 
-    private record Awaiting(long index, CompletableFuture<List<String>> behind) {}
-
     /** One that does not take part yet. */
-    public ClusterNode(Wiring wiring) {
-        this(wiring, COMMITS_PER_SNAPSHOT);
+    public ClusterNode(Wiring wiring, ClusterTimeouts timeouts) {
+        this(wiring, timeouts, COMMITS_PER_SNAPSHOT);
     }
 
-    /** One that takes snapshots after so many entries. */
+    /** One with the default timeouts that takes snapshots after so many entries. */
     ClusterNode(Wiring wiring, int commitsPerSnapshot) {
+        this(wiring, ClusterTimeouts.DEFAULT, commitsPerSnapshot);
+    }
+
+    private ClusterNode(Wiring wiring, ClusterTimeouts timeouts, int commitsPerSnapshot) {
         this.wiring = wiring;
         this.commitsPerSnapshot = commitsPerSnapshot;
         this.loop = wiring.catalogLoop;
@@ -122,6 +128,9 @@ public final class ClusterNode implements Cluster {
         this.log = new ClusterCatalogLog(loop, wiring.incarnation, wiring.recorder);
         this.peers = new Peers(wiring.links, loop, new Incoming());
         this.introductions = new Introductions(wiring.questions, loop, log, this::leadTo);
+        this.waits = new AppliedWaits(loop, new Positions());
+        this.evictions = new Evictions(loop, log, this::isReachable, timeouts.exclusiveQueueMillis());
+        this.propagationMillis = timeouts.propagationMillis();
     }
 
     /** The order in which the catalog changes: for the broker. */
@@ -135,6 +144,11 @@ public final class ClusterNode implements Cluster {
     public void share(Broker sharing) {
         broker = sharing;
         introductions.recovered();
+    }
+
+    /** Keeps these connections and the owners of exclusive queues in step from now on: see {@link LocalOwners}. */
+    public void watch(ClientConnections connections) {
+        owners = new LocalOwners(loop, log, wiring.incarnation, connections);
     }
 
     /** Goes on as the member that the node was, or had begun to be: the others know it, and call. */
@@ -198,6 +212,27 @@ public final class ClusterNode implements Cluster {
         tick();
     }
 
+    /**
+     * Deletes the queues that will end with this process, so that clients can declare them again on other nodes. Any thread.
+     *
+     * @return completed when that is done or has failed; after a failure, the node's next start deletes them
+     */
+    public CompletableFuture<?> releaseTransientQueues() {
+        CompletableFuture<Outcome> done = new CompletableFuture<>();
+        loop.submit(
+                (Command stop) -> {
+                    Catalog catalog = log.catalog();
+                    if (catalog.cluster().version() < ClusterRecord.NODE_LIFECYCLE
+                            || catalog.decide(stop).isEmpty()) {
+                        done.complete(new Outcome.Committed(List.of()));
+                    } else {
+                        log.propose(new CatalogLog.Batch(List.of(stop), "", true, loop.wallMillis()), done::complete);
+                    }
+                },
+                new Command.StopNode(wiring.incarnation));
+        return done;
+    }
+
     /** Takes part no more, as the process ends. On the catalog's loop. */
     public void stop() {
         stopped = true;
@@ -238,6 +273,35 @@ public final class ClusterNode implements Cluster {
         public CompletableFuture<List<String>> awaitApplied(long index, long millis) {
             return ClusterNode.this.awaitApplied(index, millis);
         }
+
+        @Override
+        public CompletableFuture<?> awaitPropagation(long index) {
+            return waits.propagation(index, propagationMillis);
+        }
+    }
+
+    private final class Positions implements AppliedWaits.Members {
+        @Override
+        public List<Member> reachable() {
+            return log.catalog().cluster().members().stream()
+                    .filter(member -> isReachable(member.id()))
+                    .toList();
+        }
+
+        @Override
+        public long appliedIndex(NodeId member) {
+            Heard its = heard.get(member);
+            return member.equals(self) ? log.appliedIndex() : its == null ? -1 : its.position.appliedIndex();
+        }
+
+        @Override
+        public void requestReport(NodeId member, long index) {
+            peers.await(member, index);
+        }
+    }
+
+    private boolean isReachable(NodeId node) {
+        return node.equals(self) || peers.isReachable(node);
     }
 
     // What others say.
@@ -246,6 +310,8 @@ public final class ClusterNode implements Cluster {
         @Override
         public void reachabilityChanged() {
             describe();
+            waits.update();
+            evictions.update();
         }
 
         @Override
@@ -268,7 +334,7 @@ public final class ClusterNode implements Cluster {
             if (cluster.founded() != null && cluster.member(node.node()) == null && !hasVote(node.node())) {
                 peers.tellForgotten(node.node(), log.appliedIndex());
             }
-            tellWhoWaits();
+            waits.update();
         }
 
         @Override
@@ -327,8 +393,9 @@ public final class ClusterNode implements Cluster {
                 return isThere;
             });
         }
-        if (!awaiting.isEmpty()) {
-            tellWhoWaits();
+        waits.update();
+        if (owners != null) {
+            owners.closeEvicted();
         }
     }
 
@@ -356,6 +423,10 @@ public final class ClusterNode implements Cluster {
         }
         describe();
         introduce(cluster);
+        evictions.update();
+        if (owners != null) {
+            owners.releaseClosed();
+        }
     }
 
     private void tellPosition(Set<NodeId> others) {
@@ -462,7 +533,7 @@ public final class ClusterNode implements Cluster {
             return;
         }
         NodeId leader = engine.leader();
-        Collection<NodeId> voters = engine.isRunning() ? engine.committedVoters() : List.of();
+        Collection<NodeId> voters = engine.isRunning() ? shownVoters(engine) : List.of();
         hasQuorum = log.whyNot() == null && leader != null;
         isInMinority = log.isWithoutLeader() || !log.alarm().isEmpty();
         List<MemberState> all = new ArrayList<>();
@@ -474,6 +545,11 @@ public final class ClusterNode implements Cluster {
         }
         all.sort(Comparator.comparing(state -> state.member().name()));
         states = List.copyOf(all);
+    }
+
+    /** The engine restores the last change of members as uncommitted. Until there is a leader, the effective voters are those that elect one. */
+    private static Collection<NodeId> shownVoters(Engine engine) {
+        return engine.leader() == null ? engine.voters() : engine.committedVoters();
     }
 
     private MemberState describeSelf(Member member, MemberState.Role role) {
@@ -524,40 +600,9 @@ public final class ClusterNode implements Cluster {
 
     @Override
     public CompletableFuture<List<String>> awaitApplied(long index, long millis) {
-        Awaiting one = new Awaiting(index, new CompletableFuture<>());
-        loop.submit(
-                (Awaiting begun) -> {
-                    awaiting.add(begun);
-                    log.catalog().cluster().members().forEach(member -> peers.await(member.id(), index));
-                    loop.schedule(() -> begun.behind.complete(behind(index)), millis);
-                    tellWhoWaits();
-                },
-                one);
-        return one.behind;
-    }
-
-    private void tellWhoWaits() {
-        awaiting.removeIf(one -> {
-            if (!one.behind.isDone() && behind(one.index).isEmpty()) {
-                one.behind.complete(List.of());
-            }
-            return one.behind.isDone();
-        });
-    }
-
-    /** The names of those live members that have not come so far. */
-    private List<String> behind(long index) {
-        List<String> behind = new ArrayList<>();
-        for (Member member : log.catalog().cluster().members()) {
-            Heard its = heard.get(member.id());
-            long applied =
-                    member.id().equals(self) ? log.appliedIndex() : its == null ? -1 : its.position.appliedIndex();
-            if (applied < index && (member.id().equals(self) || peers.isReachable(member.id()))) {
-                behind.add(member.name());
-            }
-        }
-        behind.sort(Comparator.naturalOrder());
-        return behind;
+        CompletableFuture<CompletableFuture<List<String>>> behind = new CompletableFuture<>();
+        loop.submit((Long wanted) -> behind.complete(waits.all(wanted, millis)), index);
+        return behind.thenCompose(Function.identity());
     }
 
     @Override

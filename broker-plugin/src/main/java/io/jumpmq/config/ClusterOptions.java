@@ -44,8 +44,25 @@ public final class ClusterOptions {
             "cluster.await",
             Kind.choice("self", "all"),
             "self",
-            "When declarations, bindings and the like are answered: when the node that answers has made the change, or when all"
-                    + " nodes have that can be reached. The argument x-await of each says otherwise.");
+            "Which nodes must have applied a declaration, binding or other change for it to succeed. self: the node that answers."
+                    + " all: every reachable node, within 3 seconds. The argument x-await overrides it. See also"
+                    + " cluster.propagation_timeout.");
+
+    public static final Option<Integer> PROPAGATION_TIMEOUT = new Option<>(
+            "cluster.propagation_timeout",
+            Kind.wholeNumber(0, 3_000),
+            null,
+            "How long, in milliseconds, the answer to a change waits for the other reachable nodes to apply it, so that all nodes"
+                    + " route by it; the change succeeds even if a node is late. 0 turns the wait off. Unset, it is 900, or 0 if"
+                    + " cluster.await = self is set explicitly.");
+
+    public static final Option<Integer> EXCLUSIVE_QUEUE_TIMEOUT = new Option<>(
+            "cluster.exclusive_queue_timeout",
+            Kind.timeout(),
+            20_000,
+            "How long, in milliseconds, a node may be unreachable before the majority deletes its exclusive queues, which frees"
+                    + " their names and their share of each ring. If the node was only cut off, it closes their owners' connections"
+                    + " with 320 when it is back. 0 or infinity turns this off. The leader's value applies: set it on all nodes.");
 
     public static final Option<String> LEADER_LOCATOR = new Option<>(
             "queue_leader_locator",
@@ -113,6 +130,8 @@ public final class ClusterOptions {
                 MINORITY,
                 PARTITIONS,
                 AWAIT,
+                PROPAGATION_TIMEOUT,
+                EXCLUSIVE_QUEUE_TIMEOUT,
                 LEADER_LOCATOR,
                 MASTER_LOCATOR,
                 CERTIFICATES,

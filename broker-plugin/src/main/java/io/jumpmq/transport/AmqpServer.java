@@ -2,6 +2,8 @@ package io.jumpmq.transport;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.BrokerListener;
+import io.jumpmq.broker.cluster.ClientConnections;
+import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.Connections;
@@ -19,6 +21,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,7 +36,7 @@ import org.slf4j.LoggerFactory;
 
 /** Listens for clients of the protocols that it is given, plainly or through TLS. */
 @SuppressWarnings("FutureReturnValueIgnored") // What fails shows as the end of a channel.
-public final class AmqpServer implements BrokerListener, AutoCloseable {
+public final class AmqpServer implements BrokerListener, ClientConnections, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AmqpServer.class);
     private static final int BACKLOG = 1024;
 
@@ -56,6 +59,7 @@ public final class AmqpServer implements BrokerListener, AutoCloseable {
     private final Connections open;
     private final AtomicLong ids = new AtomicLong();
     private final Set<ConnectionHandler> connections = ConcurrentHashMap.newKeySet();
+    private final Map<Long, ConnectionHandler> byNumber = new ConcurrentHashMap<>();
     private final List<Channel> listeners = new ArrayList<>();
     private volatile boolean isPaused;
 
@@ -147,18 +151,34 @@ public final class AmqpServer implements BrokerListener, AutoCloseable {
         if (tls != null) {
             channel.pipeline().addLast(tls.newHandler(channel.alloc()));
         }
-        channel.pipeline()
-                .addLast(new ConnectionHandler(
-                        ids.incrementAndGet(),
-                        protocols,
-                        loops.of(channel.eventLoop()),
-                        loops.socketLoop(channel.eventLoop()),
-                        broker,
-                        authenticator,
-                        settings,
-                        properties.get(),
-                        connections,
-                        open));
+        long number = ids.incrementAndGet();
+        ConnectionHandler connection = new ConnectionHandler(
+                number,
+                protocols,
+                loops.of(channel.eventLoop()),
+                loops.socketLoop(channel.eventLoop()),
+                broker,
+                authenticator,
+                settings,
+                properties.get(),
+                connections,
+                open);
+        byNumber.put(number, connection);
+        connection.ended().thenRun(() -> byNumber.remove(number));
+        channel.pipeline().addLast(connection);
+    }
+
+    @Override
+    public boolean isOpen(ConnectionId connection) {
+        return byNumber.containsKey(connection.number());
+    }
+
+    @Override
+    public void close(ConnectionId connection, String reason) {
+        ConnectionHandler handler = byNumber.get(connection.number());
+        if (handler != null) {
+            handler.shutDown(reason);
+        }
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.jumpmq.app;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.cluster.ClusterTimeouts;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Settings;
 import java.net.InetSocketAddress;
@@ -167,6 +168,17 @@ class ClusterSettingsTest {
         assertThat(cluster("queue_master_locator = min-masters", "queue_leader_locator = client-local")
                         .spreadsQueues())
                 .isFalse();
+    }
+
+    @Test
+    void answersWaitForPropagationUnlessAwaitIsExplicitlySelf() {
+        assertThat(cluster().timeouts()).isEqualTo(ClusterTimeouts.DEFAULT);
+        assertThat(cluster("cluster.await = self").timeouts().propagationMillis())
+                .isZero();
+        assertThat(cluster("cluster.await = self", "cluster.propagation_timeout = 50")
+                        .timeouts()
+                        .propagationMillis())
+                .isEqualTo(50);
     }
 
     @Test

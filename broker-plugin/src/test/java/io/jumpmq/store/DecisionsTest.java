@@ -610,7 +610,9 @@ class DecisionsTest {
         private Command membership() {
             int number = random.nextInt(3);
             NodeId node = NodeId.of(7, number);
-            return switch (random.nextInt(4)) {
+            return switch (random.nextInt(6)) {
+                case 4 -> new Command.EvictConnection(connection());
+                case 5 -> new Command.StopNode(incarnation);
                 case 0 -> new Command.ForgetMember(node);
                 case 1 -> new Command.ReleaseNode(new Incarnation(node, 1 + random.nextInt(3)));
                 default ->

@@ -134,6 +134,13 @@ public final class Catalog {
                 .toList();
     }
 
+    /** The connections of a node that own exclusive queues, in no order. On the catalog's loop. */
+    public List<ConnectionId> ownersOn(NodeId node) {
+        return exclusiveQueues.keySet().stream()
+                .filter(owner -> owner.node().node().equals(node))
+                .toList();
+    }
+
     // For what is applied.
 
     void created(Change.VhostCreated created) {

@@ -177,6 +177,8 @@ final class CatalogDifference {
             return List.of("parameter", one.name());
         } else if (change instanceof Change.MemberPut one) {
             return List.of("member", one.member().id());
+        } else if (change instanceof Change.ConnectionEvicted one) {
+            return List.of("eviction", one.connection());
         }
         return List.of(change.getClass()); // Nothing that could go by itself.
     }
@@ -207,6 +209,8 @@ final class CatalogDifference {
             return new Change.GlobalParameterCleared(one.name());
         } else if (change instanceof Change.MemberPut one) {
             return new Change.MemberRemoved(one.member().id());
+        } else if (change instanceof Change.ConnectionEvicted one) {
+            return new Change.EvictionCompleted(one.connection());
         }
         return null;
     }

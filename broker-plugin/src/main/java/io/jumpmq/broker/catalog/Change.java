@@ -36,7 +36,7 @@ public sealed interface Change {
     /**
      * An exchange came to be.
      *
-     * @param home the node and its incarnation that it was declared on, and ends with if it is not durable
+     * @param home the node and its incarnation that it was declared on
      */
     record ExchangeDeclared(
             String vhost,
@@ -259,6 +259,22 @@ public sealed interface Change {
         }
     }
 
+    /** The majority has deleted this connection's exclusive queues. The catalog remembers that until its node has closed it. */
+    record ConnectionEvicted(ConnectionId connection) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.connectionEvicted(this);
+        }
+    }
+
+    /** An evicted connection is closed. */
+    record EvictionCompleted(ConnectionId connection) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.evictionCompleted(this);
+        }
+    }
+
     record PolicySet(String vhost, Policy policy) implements Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -450,6 +466,10 @@ public sealed interface Change {
         R globalParameterCleared(GlobalParameterCleared change);
 
         R nodeStarted(NodeStarted change);
+
+        R connectionEvicted(ConnectionEvicted change);
+
+        R evictionCompleted(EvictionCompleted change);
 
         R queueIdsReserved(QueueIdsReserved change);
 

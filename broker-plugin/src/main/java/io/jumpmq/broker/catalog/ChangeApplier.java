@@ -168,6 +168,18 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
+    public Boolean connectionEvicted(Change.ConnectionEvicted evicted) {
+        catalog.cluster().evict(evicted.connection());
+        return false;
+    }
+
+    @Override
+    public Boolean evictionCompleted(Change.EvictionCompleted completed) {
+        catalog.cluster().completeEviction(completed.connection());
+        return false;
+    }
+
+    @Override
     public Boolean queueIdsReserved(Change.QueueIdsReserved reserved) {
         catalog.reserveQueueIds(reserved.highest());
         return false;

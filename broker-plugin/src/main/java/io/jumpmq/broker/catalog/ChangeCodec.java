@@ -52,6 +52,8 @@ public final class ChangeCodec {
     private static final int REQUEST_DECIDED = 36;
     private static final int QUEUE_PLACED = 37;
     private static final int DIVERGED = 38;
+    private static final int CONNECTION_EVICTED = 39;
+    private static final int EVICTION_COMPLETED = 40;
 
     private ChangeCodec() {}
 
@@ -299,6 +301,16 @@ public final class ChangeCodec {
         }
 
         @Override
+        public ChangeWriter connectionEvicted(Change.ConnectionEvicted evicted) {
+            return out.kind(CONNECTION_EVICTED).connection(evicted.connection());
+        }
+
+        @Override
+        public ChangeWriter evictionCompleted(Change.EvictionCompleted completed) {
+            return out.kind(EVICTION_COMPLETED).connection(completed.connection());
+        }
+
+        @Override
         public ChangeWriter diverged(Change.Diverged diverged) {
             return out.kind(DIVERGED).text(diverged.reason());
         }
@@ -412,6 +424,8 @@ public final class ChangeCodec {
             case MEMBER_PUT -> new Change.MemberPut(in.member(), (int) in.number());
             case MEMBER_REMOVED -> new Change.MemberRemoved(in.node());
             case CATALOG_VERSION_RAISED -> new Change.CatalogVersionRaised((int) in.number());
+            case CONNECTION_EVICTED -> new Change.ConnectionEvicted(in.requiredConnection());
+            case EVICTION_COMPLETED -> new Change.EvictionCompleted(in.requiredConnection());
             case DIVERGED -> new Change.Diverged(in.text());
             case LOG_APPLIED -> new Change.LogApplied(in.number());
             case REQUEST_DECIDED ->

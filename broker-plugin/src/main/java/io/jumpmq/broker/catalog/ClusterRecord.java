@@ -1,16 +1,20 @@
 package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
@@ -18,20 +22,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What all nodes of a cluster agree on about it, and how far this one has followed their log. A node on its own has none of it. The
- * catalog's loop changes it; any thread may read, but for what requests came to.
+ * catalog's loop changes it; any thread may read, but for what requests came to and for evictions.
  */
 public final class ClusterRecord {
     /** Those with a vote, and those that the engine lets learn beside them. */
     public static final int MAX_MEMBERS = 7;
 
     /** The newest rules of deciding that this software knows. Other rules are followed only when all members know them. */
-    public static final int CATALOG_VERSION = 2;
+    public static final int CATALOG_VERSION = 3;
+
+    /** From this version on, connections are evicted, a stop deletes transient queues, and transient exchanges outlive their node. */
+    public static final int NODE_LIFECYCLE = 3;
 
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 
     private final Map<NodeId, Change.MemberPut> members = new ConcurrentHashMap<>();
     private final Map<Incarnation, RequestWindow> windows = new TreeMap<>(IN_ORDER);
+    private final Map<Incarnation, Set<ConnectionId>> evicted = new TreeMap<>(IN_ORDER);
     private volatile Change.@Nullable ClusterFounded founded;
     private volatile Change.@Nullable Diverged diverged;
     private volatile int version = 1;
@@ -89,6 +97,11 @@ public final class ClusterRecord {
     public Change.@Nullable RequestDecided decided(Incarnation origin, long number) {
         RequestWindow window = windows.get(origin);
         return window == null ? null : window.find(number);
+    }
+
+    /** The connections of an incarnation that were evicted and are not known to be closed. On the catalog's loop. */
+    public Set<ConnectionId> evicted(Incarnation node) {
+        return Collections.unmodifiableSet(evicted.getOrDefault(node, Set.of()));
     }
 
     /** The changes that make a node's catalog the one of a new cluster, whose first member it is. */
@@ -171,6 +184,20 @@ public final class ClusterRecord {
     void remove(NodeId node) {
         members.remove(node);
         windows.keySet().removeIf(origin -> origin.node().equals(node));
+        evicted.keySet().removeIf(its -> its.node().equals(node));
+    }
+
+    void evict(ConnectionId connection) {
+        evicted.computeIfAbsent(
+                        connection.node(), unused -> new TreeSet<>(Comparator.comparingLong(ConnectionId::number)))
+                .add(connection);
+    }
+
+    void completeEviction(ConnectionId connection) {
+        evicted.computeIfPresent(connection.node(), (unused, connections) -> {
+            connections.remove(connection);
+            return connections.isEmpty() ? null : connections;
+        });
     }
 
     void raise(int newVersion) {
@@ -192,6 +219,7 @@ public final class ClusterRecord {
     /** Nobody of its earlier lives asks any more. */
     void ended(Incarnation now) {
         windows.keySet().removeIf(origin -> origin.endedBefore(now));
+        evicted.keySet().removeIf(its -> its.endedBefore(now));
     }
 
     /** The changes that lead to it; nothing for a node on its own. */
@@ -207,6 +235,7 @@ public final class ClusterRecord {
                 .forEach(all::add);
         all.add(new Change.CatalogVersionRaised(version));
         windows.values().forEach(window -> all.addAll(window.all()));
+        evicted.values().forEach(its -> its.forEach(connection -> all.add(new Change.ConnectionEvicted(connection))));
         if (diverged != null) {
             all.add(diverged);
         }

@@ -157,6 +157,22 @@ public sealed interface Command {
         }
     }
 
+    /** A connection's node has been unreachable for too long: its exclusive queues go, and the node has to close it. */
+    record EvictConnection(ConnectionId connection) implements Command {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.evictConnection(this);
+        }
+    }
+
+    /** A node is shutting down: the queues that do not outlive this incarnation go now, which frees their names. */
+    record StopNode(Incarnation node) implements Command {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.stopNode(this);
+        }
+    }
+
     /** A node has begun a new incarnation: what was not to outlive those before it goes. */
     record ReleaseNode(Incarnation node) implements Command {
         @Override
@@ -375,6 +391,10 @@ public sealed interface Command {
         R unbind(Unbind command);
 
         R releaseConnection(ReleaseConnection command);
+
+        R evictConnection(EvictConnection command);
+
+        R stopNode(StopNode command);
 
         R releaseNode(ReleaseNode command);
 

@@ -41,6 +41,8 @@ public final class CommandCodec {
     private static final int FORGET_MEMBER = 26;
     private static final int MOVE_QUEUE = 27;
     private static final int STEP_MOVE = 28;
+    private static final int EVICT_CONNECTION = 29;
+    private static final int STOP_NODE = 30;
 
     private CommandCodec() {}
 
@@ -145,6 +147,16 @@ public final class CommandCodec {
         @Override
         public ChangeWriter releaseConnection(Command.ReleaseConnection command) {
             return out.kind(RELEASE_CONNECTION).connection(command.connection());
+        }
+
+        @Override
+        public ChangeWriter evictConnection(Command.EvictConnection command) {
+            return out.kind(EVICT_CONNECTION).connection(command.connection());
+        }
+
+        @Override
+        public ChangeWriter stopNode(Command.StopNode command) {
+            return out.kind(STOP_NODE).incarnation(command.node());
         }
 
         @Override
@@ -372,6 +384,8 @@ public final class CommandCodec {
                         in.epoch());
             case ADMIT_MEMBER -> new Command.AdmitMember(in.member(), (int) in.number());
             case FORGET_MEMBER -> new Command.ForgetMember(in.node());
+            case EVICT_CONNECTION -> new Command.EvictConnection(in.requiredConnection());
+            case STOP_NODE -> new Command.StopNode(in.incarnation());
             case MOVE_QUEUE -> new Command.MoveQueue(in.text(), in.text(), in.node());
             case STEP_MOVE ->
                 new Command.StepMove(

@@ -7,7 +7,6 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 
 /**
  * What comes of each command, by the state of the catalog alone: no clock, no chance, no order but one that every node has. So
@@ -18,12 +17,14 @@ final class Decisions implements Command.Visitor<List<Change>> {
     private final Topology topology;
     private final QueueLocator locator;
     private final QueueMoves moves;
+    private final NodeLifecycle lifecycle;
 
     Decisions(Catalog catalog, ExchangeTypes types) {
         this.catalog = catalog;
         this.topology = new Topology(types);
         this.locator = new QueueLocator(catalog);
         this.moves = new QueueMoves(catalog);
+        this.lifecycle = new NodeLifecycle(catalog);
     }
 
     private VirtualHost vhost(Command.InVirtualHost command) {
@@ -124,57 +125,28 @@ final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> forgetMember(Command.ForgetMember command) {
-        catalog.cluster().requireFounded();
-        catalog.cluster().requireMember(command.node());
-        Removal removal = new Removal();
-        List<Change> staying = new ArrayList<>();
-        for (VirtualHost vhost : catalog.inOrder()) {
-            vhost.queuesInOrder().stream()
-                    .filter(queue -> queue.home().node().equals(command.node()) && queue.move() == null)
-                    .forEach(removal::queue);
-            staying.addAll(QueueMoves.without(vhost, command.node()));
-            vhost.exchangesInOrder().stream()
-                    .filter(exchange ->
-                            !exchange.durable() && exchange.home().node().equals(command.node()))
-                    .forEach(removal::exchange);
-        }
-        List<Change> changes = removal.changes();
-        changes.addAll(staying);
-        changes.addAll(catalog.cluster().forget(command.node()));
-        return changes;
+        return lifecycle.forget(command.node());
     }
 
     @Override
     public List<Change> releaseConnection(Command.ReleaseConnection command) {
-        Removal removal = new Removal();
-        catalog.exclusiveTo(command.connection()).forEach(removal::queue);
-        return removal.changes();
+        return lifecycle.release(command.connection());
+    }
+
+    @Override
+    public List<Change> evictConnection(Command.EvictConnection command) {
+        catalog.cluster().requireFounded();
+        return lifecycle.evict(command.connection());
+    }
+
+    @Override
+    public List<Change> stopNode(Command.StopNode command) {
+        return lifecycle.stop(command.node());
     }
 
     @Override
     public List<Change> releaseNode(Command.ReleaseNode command) {
-        Incarnation now = command.node();
-        Incarnation known = catalog.incarnation(now.node());
-        if (known != null && !known.endedBefore(now)) {
-            return List.of();
-        }
-        Removal removal = new Removal();
-        List<Change> staying = new ArrayList<>();
-        for (VirtualHost vhost : catalog.inOrder()) {
-            vhost.queuesInOrder().stream()
-                    .filter(queue -> !queue.isRecoverable() && queue.home().endedBefore(now))
-                    .forEach(removal::queue);
-            staying.addAll(QueueMoves.withoutEnded(vhost, now));
-            vhost.exchangesInOrder().stream().filter(endsWith(now)).forEach(removal::exchange);
-        }
-        List<Change> changes = removal.changes();
-        changes.addAll(staying);
-        changes.add(new Change.NodeStarted(now));
-        return changes;
-    }
-
-    private static Predicate<ExchangeRecord> endsWith(Incarnation now) {
-        return exchange -> !exchange.durable() && exchange.home().endedBefore(now);
+        return lifecycle.start(command.node());
     }
 
     // Virtual hosts.

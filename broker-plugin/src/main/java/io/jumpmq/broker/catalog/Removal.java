@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** What goes when something goes: bindings with their ends, auto-delete exchanges with their last binding. */
 final class Removal {
@@ -20,6 +21,21 @@ final class Removal {
 
     /** To be deleted next: an exchange may take the next one with it, over any number of steps. */
     private final Deque<ExchangeRecord> unused = new ArrayDeque<>();
+
+    private final Predicate<ExchangeRecord> goesWhenUnused;
+
+    Removal() {
+        this(ExchangeRecord::autoDelete);
+    }
+
+    private Removal(Predicate<ExchangeRecord> goesWhenUnused) {
+        this.goesWhenUnused = goesWhenUnused;
+    }
+
+    /** For what a node's absence deletes: no client has unbound anything, so a durable auto-delete exchange stays. */
+    static Removal keepingDurableExchanges() {
+        return new Removal(exchange -> exchange.autoDelete() && !exchange.durable());
+    }
 
     Removal queue(QueueRecord queue) {
         removeAll(queue.incoming);
@@ -69,7 +85,7 @@ final class Removal {
                 binding.key(),
                 binding.table()));
         int gone = removedFrom.merge(source, 1, Integer::sum);
-        if (source.autoDelete() && gone == source.bindings.size()) {
+        if (goesWhenUnused.test(source) && gone == source.bindings.size()) {
             unused.add(source);
         }
     }

@@ -1,0 +1,114 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.node.ConnectionId;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Decides what is deleted when a connection or a node goes away. Changes nothing.
+ *
+ * <table>
+ *   <caption>From {@link ClusterRecord#NODE_LIFECYCLE} on</caption>
+ *   <tr><th>event<th>deleted
+ *   <tr><td>a connection closes or is evicted<td>its exclusive queues
+ *   <tr><td>a node stops or starts again<td>its exclusive and transient queues
+ *   <tr><td>a node is forgotten<td>all its queues
+ *   <tr><td>the only node starts again<td>transient exchanges, which otherwise belong to the whole cluster
+ * </table>
+ */
+final class NodeLifecycle {
+    private final Catalog catalog;
+
+    NodeLifecycle(Catalog catalog) {
+        this.catalog = catalog;
+    }
+
+    List<Change> release(ConnectionId connection) {
+        Removal removal = new Removal();
+        catalog.exclusiveTo(connection).forEach(removal::queue);
+        List<Change> changes = removal.changes();
+        if (catalog.cluster().evicted(connection.node()).contains(connection)) {
+            changes.add(new Change.EvictionCompleted(connection));
+        }
+        return changes;
+    }
+
+    List<Change> evict(ConnectionId connection) {
+        Removal removal = Removal.keepingDurableExchanges();
+        catalog.exclusiveTo(connection).forEach(removal::queue);
+        List<Change> changes = removal.changes();
+        if (!changes.isEmpty() && !catalog.cluster().evicted(connection.node()).contains(connection)) {
+            changes.add(new Change.ConnectionEvicted(connection));
+        }
+        return changes;
+    }
+
+    List<Change> stop(Incarnation node) {
+        return endBefore(node.next(0), Removal.keepingDurableExchanges(), exchange -> false);
+    }
+
+    List<Change> start(Incarnation now) {
+        Incarnation known = catalog.incarnation(now.node());
+        if (known != null && !known.endedBefore(now)) {
+            return List.of();
+        }
+        boolean isOnlyNode = catalog.cluster().members().size() == 1;
+        List<Change> changes = exchangesEndWithTheirNode()
+                ? endBefore(now, new Removal(), exchange -> exchange.home().endedBefore(now))
+                : endBefore(
+                        now,
+                        Removal.keepingDurableExchanges(),
+                        exchange -> isOnlyNode && !exchange.home().equals(now));
+        changes.add(new Change.NodeStarted(now));
+        return changes;
+    }
+
+    /** Deletes the queues that do not outlive the incarnations before {@code next}, and those transient exchanges that match. */
+    private List<Change> endBefore(Incarnation next, Removal removal, Predicate<ExchangeRecord> ends) {
+        List<Change> staying = new ArrayList<>();
+        for (VirtualHost vhost : catalog.inOrder()) {
+            vhost.queuesInOrder().stream()
+                    .filter(queue -> !queue.isRecoverable() && queue.home().endedBefore(next))
+                    .forEach(removal::queue);
+            staying.addAll(QueueMoves.withoutEnded(vhost, next));
+            removeTransient(vhost, ends, removal);
+        }
+        List<Change> changes = removal.changes();
+        changes.addAll(staying);
+        return changes;
+    }
+
+    List<Change> forget(NodeId node) {
+        catalog.cluster().requireFounded();
+        catalog.cluster().requireMember(node);
+        Removal removal = new Removal();
+        List<Change> staying = new ArrayList<>();
+        for (VirtualHost vhost : catalog.inOrder()) {
+            vhost.queuesInOrder().stream()
+                    .filter(queue -> queue.home().node().equals(node) && queue.move() == null)
+                    .forEach(removal::queue);
+            staying.addAll(QueueMoves.without(vhost, node));
+            if (exchangesEndWithTheirNode()) {
+                removeTransient(vhost, exchange -> exchange.home().node().equals(node), removal);
+            }
+        }
+        List<Change> changes = removal.changes();
+        changes.addAll(staying);
+        changes.addAll(catalog.cluster().forget(node));
+        return changes;
+    }
+
+    private static void removeTransient(VirtualHost vhost, Predicate<ExchangeRecord> ends, Removal removal) {
+        vhost.exchangesInOrder().stream()
+                .filter(exchange -> !exchange.durable() && ends.test(exchange))
+                .forEach(removal::exchange);
+    }
+
+    /** The rule of a single node, and of a cluster until its last member is upgraded. */
+    private boolean exchangesEndWithTheirNode() {
+        return catalog.cluster().version() < ClusterRecord.NODE_LIFECYCLE;
+    }
+}

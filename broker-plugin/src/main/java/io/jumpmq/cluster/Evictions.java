@@ -1,0 +1,104 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.ConnectionId;
+import io.jumpmq.broker.node.NodeId;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the exclusive queues of a node that stays unreachable, so that their names and their share of each ring become free. {@link
+ * LocalOwners} is the other side, on the node itself. On the catalog's loop.
+ *
+ * <p>Every node measures how long each member has been unreachable, so a new leader continues the count; only the leader evicts. Time
+ * counts only while this node runs and reaches a majority: its own stall or partition says nothing about the others.
+ */
+final class Evictions {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+
+    /** A longer gap between two updates is a stall of this process, and counts as no more than this. */
+    private static final long MAX_STEP_MILLIS = 2_000;
+
+    private static final int MAX_IN_FLIGHT = 1_000;
+
+    private final Loop loop;
+    private final ClusterCatalogLog log;
+    private final Predicate<NodeId> isReachable;
+    private final long timeoutMillis;
+    private final Map<NodeId, Long> unreachableMillis = new HashMap<>();
+    private long updatedMillis;
+    private int inFlight;
+
+    /**
+     * @param isReachable true for this node too
+     * @param timeoutMillis 0: never evict
+     */
+    Evictions(Loop loop, ClusterCatalogLog log, Predicate<NodeId> isReachable, long timeoutMillis) {
+        this.loop = loop;
+        this.log = log;
+        this.isReachable = isReachable;
+        this.timeoutMillis = timeoutMillis;
+    }
+
+    /** To be called with each tick, and when a member's reachability changes. */
+    void update() {
+        Engine engine = log.engine();
+        if (timeoutMillis == 0 || engine == null || !engine.isRunning()) {
+            return;
+        }
+        ClusterRecord cluster = log.catalog().cluster();
+        List<Member> absent = reachesMajority(engine.voters())
+                ? cluster.members().stream()
+                        .filter(member -> !isReachable.test(member.id()))
+                        .toList()
+                : List.of();
+        count(absent.stream().map(Member::id).toList());
+        if (engine.isLeader() && inFlight == 0 && cluster.version() >= ClusterRecord.NODE_LIFECYCLE) {
+            absent.stream()
+                    .filter(member -> unreachableMillis.getOrDefault(member.id(), 0L) >= timeoutMillis)
+                    .forEach(this::evict);
+        }
+    }
+
+    private boolean reachesMajority(Collection<NodeId> voters) {
+        return 2 * voters.stream().filter(isReachable).count() > voters.size();
+    }
+
+    private void count(List<NodeId> absent) {
+        long step = Math.min(loop.nowMillis() - updatedMillis, MAX_STEP_MILLIS);
+        updatedMillis = loop.nowMillis();
+        unreachableMillis.keySet().retainAll(absent);
+        absent.forEach(node -> unreachableMillis.compute(node, (unused, millis) -> millis == null ? 0 : millis + step));
+    }
+
+    /** Each command names a connection, so one that commits late spares the connections that were opened since. */
+    private void evict(Member member) {
+        List<ConnectionId> owners = log.catalog().ownersOn(member.id()).stream()
+                .limit(MAX_IN_FLIGHT)
+                .toList();
+        if (owners.isEmpty()) {
+            return;
+        }
+        LOG.warn(
+                "Node '{}' has been unreachable for {} ms (cluster.exclusive_queue_timeout): deleting the exclusive queues of {}"
+                        + " of its connections",
+                member.name(),
+                unreachableMillis.get(member.id()),
+                owners.size());
+        inFlight += owners.size();
+        for (ConnectionId owner : owners) {
+            log.propose(
+                    new CatalogLog.Batch(List.of(new Command.EvictConnection(owner)), "", false, loop.wallMillis()),
+                    outcome -> inFlight--);
+        }
+    }
+}
