@@ -1,0 +1,72 @@
+package io.jumpmq.app;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The launcher's defaults give way to the user's options, wherever Java takes these from. A script stands in for Java, and prints its arguments. */
+class LauncherOptionsTest {
+    private static final String SERIAL = "-XX:+UseSerialGC";
+
+    @TempDir
+    Path folder;
+
+    @BeforeEach
+    void install() throws Exception {
+        Files.copy(Path.of("..", "jumpmq"), folder.resolve("jumpmq"), StandardCopyOption.COPY_ATTRIBUTES);
+        Path java = Files.createDirectory(folder.resolve("bin")).resolve("java");
+        Files.writeString(java, "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
+        assertThat(java.toFile().setExecutable(true)).isTrue();
+    }
+
+    private List<String> javaArguments(String command, String variable, String options) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder(folder.resolve("jumpmq").toString(), command)
+                .directory(folder.toFile())
+                .redirectErrorStream(true);
+        builder.environment().keySet().retainAll(List.of("PATH"));
+        builder.environment().put("JAVA_HOME", folder.toString());
+        builder.environment().put(variable, options);
+        Process process = builder.start();
+        List<String> arguments = new String(process.getInputStream().readAllBytes(), UTF_8)
+                .lines()
+                .toList();
+        assertThat(process.waitFor()).as("%s", arguments).isZero();
+        assertThat(arguments).endsWith(command);
+        return arguments;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"JUMPMQ_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"})
+    void aCollectorOrAHeapSizeOfTheUsersReplacesTheDefault(String variable) throws Exception {
+        assertThat(javaArguments("--version", variable, "-Da=b -XX:+UseG1GC")).doesNotContain(SERIAL);
+        assertThat(javaArguments("server", variable, "-XX:+UseZGC")).doesNotContain(SERIAL, "-XX:MaxNewSize=64m");
+        assertThat(javaArguments("server", variable, "-XX:MaxRAMPercentage=75 -Xms1g -XX:+UsePerfData"))
+                .contains(SERIAL, "-XX:MetaspaceSize=64m")
+                .doesNotContain("-XX:MaxRAMPercentage=50", "-Xms24m", "-XX:-UsePerfData");
+    }
+
+    @Test
+    void quotesAndOptionFilesAreRead() throws Exception {
+        Files.writeString(folder.resolve("arguments"), "-XX:VMOptionsFile=options\r\n");
+        Files.writeString(folder.resolve("options"), "-XX:+UseParallelGC\n");
+        assertThat(javaArguments("server", "JDK_JAVA_OPTIONS", "@arguments")).doesNotContain(SERIAL);
+        assertThat(javaArguments("server", "JAVA_TOOL_OPTIONS", "'-XX:+UseG1GC'"))
+                .doesNotContain(SERIAL);
+    }
+
+    @Test
+    void optionsThatOnlyLookLikeACollectorLeaveTheDefault() throws Exception {
+        Files.writeString(folder.resolve("arguments"), "# -XX:+UseG1GC\n@arguments\n");
+        assertThat(javaArguments("server", "JDK_JAVA_OPTIONS", "-XX:+UseGCOverheadLimit @arguments"))
+                .contains(SERIAL);
+    }
+}
