@@ -46,7 +46,7 @@ final class FileDisk implements Disk {
 
     private void make() throws IOException {
         try {
-            Files.createDirectories(directory);
+            Directories.create(directory);
             isMissing = false;
         } catch (IOException e) {
             throw FileFailure.of(directory, "made", e);
@@ -144,7 +144,7 @@ final class FileDisk implements Disk {
                 Files.move(file, free(name + StoreRepair.KEPT)); // It is none of the store's, and in its way.
             }
             Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            flushDirectory();
+            Directories.flush(directory);
         } catch (IOException e) {
             throw FileFailure.of(file, "made or replaced", e);
         }
@@ -170,12 +170,6 @@ final class FileDisk implements Disk {
             return known.getUsableSpace();
         } catch (IOException e) {
             throw FileFailure.of(directory, "asked how much room it has", e);
-        }
-    }
-
-    private void flushDirectory() throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 

@@ -4,7 +4,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
@@ -64,7 +63,7 @@ final class StoreLock implements Closeable {
                             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-x---"))
                         }
                         : new FileAttribute<?>[0];
-        return Files.createDirectories(directory, others);
+        return Directories.create(directory, others);
     }
 
     private static StoreLock lock(Path held, Path directory, String orElse) throws IOException {
