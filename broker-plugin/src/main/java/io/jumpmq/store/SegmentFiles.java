@@ -82,6 +82,7 @@ final class SegmentFiles implements MessageSegments.Supply, AutoCloseable {
     /** Begins to have files ready. */
     void start() {
         started = true;
+        measure();
         prepareNext(segmentBytes);
     }
 
@@ -163,18 +164,31 @@ final class SegmentFiles implements MessageSegments.Supply, AutoCloseable {
         }
     }
 
-    /** Whether the disk has less than this left; looked up in the background, every so often. */
-    boolean isLowOnDisk(long limitBytes, long everyMillis) {
+    /** Whether the disk had less than this left when it was last measured. Any thread. */
+    boolean isLowOnDisk(long limitBytes) {
+        return noRoom || usableBytes < limitBytes;
+    }
+
+    /** Measures the free space now; if that fails, the last figure stays. Any thread. */
+    void measure() {
+        try {
+            usableBytes = disk.usableBytes();
+        } catch (IOException e) {
+            LOG.warn("Cannot measure the free disk space, the last figure is used: {}", e.getMessage());
+        }
+    }
+
+    /** Measures the free space and retries what failed: in the background, every so often. */
+    void check(long everyMillis) {
         long now = nanoTime.getAsLong();
         if (checkedNanos == 0 || now - checkedNanos > TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
             checkedNanos = now;
             chores.execute(this::runInOrder);
-            run(() -> usableBytes = disk.usableBytes());
+            chores.execute(this::measure);
             if (noRoom && !preparing) {
                 prepareNext(segmentBytes); // Nobody may ask for it: publishers wait.
             }
         }
-        return noRoom || usableBytes < limitBytes;
     }
 
     @Override

@@ -27,8 +27,7 @@ final class StoreUpkeep {
     private final LongSupplier nanoTime;
 
     private volatile long diskLimitBytes;
-    private volatile boolean lowOnDisk;
-    private boolean catalogIsFull;
+    private volatile boolean catalogIsFull;
     private long checkedNanos;
 
     StoreUpkeep(
@@ -56,7 +55,7 @@ final class StoreUpkeep {
 
     /** Whether publishers have to wait for room. Any thread. */
     boolean isLowOnDisk() {
-        return lowOnDisk;
+        return catalogIsFull || files.isLowOnDisk(diskLimitBytes);
     }
 
     /** When less is free, publishers wait. Any thread. */
@@ -64,8 +63,9 @@ final class StoreUpkeep {
         return diskLimitBytes;
     }
 
-    /** Any thread. */
+    /** The new limit is in effect when this returns. Any thread. */
     void limitDisk(long bytes) {
+        files.measure();
         diskLimitBytes = bytes;
     }
 
@@ -84,7 +84,7 @@ final class StoreUpkeep {
         }
         tellOfDamage();
         check();
-        lowOnDisk = files.isLowOnDisk(diskLimitBytes, CHECK_MILLIS) || catalogIsFull;
+        files.check(CHECK_MILLIS);
     }
 
     private void tellOfDamage() {
