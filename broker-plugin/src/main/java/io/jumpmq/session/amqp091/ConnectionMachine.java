@@ -87,16 +87,29 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
 
     private void onConnectionMethod(Method method) {
         if (method instanceof Method.ConnectionClose) {
-            context().listener().closing("by its client");
-            leave(() -> {
-                send(0, new Method.ConnectionCloseOk());
-                close();
-            });
+            onClose();
         } else if (method instanceof Method.ConnectionCloseOk && isClosing()) {
             close();
         } else {
             state().onMethod(method);
         }
+    }
+
+    /**
+     * Answers every close, and leaves it to the client to hang up: one that meets the end of the stream right behind close-ok may
+     * take that for a failure. {@link ConnectionState.Closing} bounds the wait.
+     */
+    private void onClose() {
+        context().listener().closing("by its client");
+        if (isClosing()) {
+            send(0, new Method.ConnectionCloseOk());
+            return;
+        }
+        suspend(); // A second close is not answered before the queues have their messages back, either.
+        leave(() -> {
+            send(0, new Method.ConnectionCloseOk());
+            resume();
+        });
     }
 
     // From one state to the next.

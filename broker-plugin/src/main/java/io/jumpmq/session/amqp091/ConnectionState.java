@@ -54,7 +54,7 @@ interface ConnectionState extends Stage {
         @Override
         public void onTick(long nowMillis) {
             if (nowMillis - sinceMillis > machine.context().settings().handshakeMillis()) {
-                machine.close(); // Its client owes an answer, and had time enough to give it.
+                machine.close(); // Its client had time enough to answer, or to hang up.
             }
         }
     }
