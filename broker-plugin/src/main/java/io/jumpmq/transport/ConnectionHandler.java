@@ -88,6 +88,9 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private boolean closing;
     private boolean busy;
 
+    /** Once the log has the cause, the writes that fail with the socket add nothing. */
+    private boolean isFailureLogged;
+
     ConnectionHandler(
             long id,
             List<Protocol> protocols,
@@ -306,8 +309,9 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         ctx.close();
         if (cause instanceof OutOfMemoryError) {
             failed("there is no memory for what it sends: " + cause.getMessage());
-        } else if (lingering == null) {
-            LOG.info("{} {} lost: {}", id, who, cause.getMessage() == null ? cause : cause.getMessage());
+        } else if (lingering == null && !isFailureLogged) {
+            isFailureLogged = true;
+            LOG.info("{} {} lost: {}", id, who, cause.getMessage() == null ? cause.toString() : cause.getMessage());
         }
     }
 
@@ -480,6 +484,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     @Override
     public void failed(String reason) {
         farewell = "after a mistake";
+        isFailureLogged = true;
         LOG.warn("{} {} {}", id, who, reason);
     }
 

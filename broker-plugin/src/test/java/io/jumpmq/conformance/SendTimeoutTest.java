@@ -3,6 +3,10 @@ package io.jumpmq.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -14,7 +18,10 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** A client that reads nothing any more is closed, however alive it says to be, and what it held goes to others. */
 class SendTimeoutTest {
@@ -24,6 +31,30 @@ class SendTimeoutTest {
     private static final int BODY_BYTES = 100_000;
     private static final ConnectionSettings IMPATIENT =
             new ConnectionSettings(131_072, 2047, 60, 16 << 20, 10_000, 1_500, 1_800_000, true);
+
+    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private final Logger connections = (Logger) LoggerFactory.getLogger("jumpmq.connection");
+    private final Level level = connections.getLevel();
+
+    @BeforeEach
+    void recordLog() {
+        log.start();
+        connections.setLevel(Level.INFO);
+        connections.addAppender(log);
+    }
+
+    @AfterEach
+    void theCauseIsLoggedOnceAndWithoutAStackTrace() {
+        connections.detachAppender(log);
+        connections.setLevel(level);
+        assertThat(log.list).allMatch(event -> event.getThrowableProxy() == null);
+        assertThat(log.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .filteredOn(line -> line.contains("send_timeout") || line.contains("lost:"))
+                .singleElement()
+                .asString()
+                .contains("send_timeout");
+    }
 
     @Test
     void aClientThatReadsNothingIsClosedAndItsMessagesGoOn() throws Exception {
