@@ -20,7 +20,8 @@ final class FeatureFlagResources {
                     flag("implicit_default_bindings", "Bindings to the default exchange are not stored", ENABLED),
                     flag("maintenance_mode_status", "Nodes under maintenance", ENABLED),
                     flag("quorum_queue", "Queues of the type quorum", ENABLED),
-                    flag("stream_queue", "Queues of the type stream", UNAVAILABLE),
+                    // Clients such as NServiceBus check it for at-least-once dead lettering, which RabbitMQ ties to it.
+                    flag("stream_queue", "At-least-once dead lettering; streams themselves are not supported", ENABLED),
                     flag("user_limits", "Limits of a user's connections and channels", ENABLED),
                     flag("virtual_host_metadata", "Descriptions and tags of virtual hosts", ENABLED))
             .toList();

@@ -606,10 +606,12 @@ class ManagementCommandsTest {
     void featureFlagsAreListedAndOn() {
         assertThat(ok("ctl", "-q", "list_feature_flags").out())
                 .startsWith("name\tstate\n")
-                .contains("quorum_queue\tenabled\n", "stream_queue\tunavailable\n");
+                .contains("quorum_queue\tenabled\n", "stream_queue\tenabled\n");
         ok("ctl", "enable_feature_flag", "all");
         ok("ctl", "enable_feature_flag", "quorum_queue");
-        assertThat(run("ctl", "enable_feature_flag", "stream_queue").err()).contains("can be enabled");
+        assertThat(run("ctl", "enable_feature_flag", "classic_mirrored_queue_version")
+                        .err())
+                .contains("can be enabled");
     }
 
     @Test
