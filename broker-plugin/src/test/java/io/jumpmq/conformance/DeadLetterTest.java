@@ -68,7 +68,14 @@ class DeadLetterTest {
         assertThat(response.getEnvelope().isRedeliver()).isFalse();
         Map<String, Object> headers = response.getProps().getHeaders();
         assertThat(headers)
-                .containsOnlyKeys("x-death", "x-first-death-exchange", "x-first-death-queue", "x-first-death-reason");
+                .containsOnlyKeys(
+                        "x-death",
+                        "x-first-death-exchange",
+                        "x-first-death-queue",
+                        "x-first-death-reason",
+                        "x-last-death-exchange",
+                        "x-last-death-queue",
+                        "x-last-death-reason");
         assertThat(headers.get("x-first-death-exchange")).hasToString(exchange);
         assertThat(headers.get("x-first-death-queue")).hasToString(queue);
         assertThat(headers.get("x-first-death-reason")).hasToString("rejected");
@@ -219,6 +226,7 @@ class DeadLetterTest {
         GetResponse response = broker.next(last);
         assertThat(deaths(response)).extracting(death -> death.get("queue")).containsExactly(second, first);
         assertThat(response.getProps().getHeaders().get("x-first-death-queue")).hasToString(first);
+        assertThat(response.getProps().getHeaders().get("x-last-death-queue")).hasToString(second);
     }
 
     @Test

@@ -18,11 +18,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A message that died in a queue, as it is published to the dead-letter exchange: it does not expire a second time, and
- * its header {@code x-death} tells where, why and how often it died, the latest first.
+ * its header {@code x-death} tells where, why and how often it died, the latest first. {@code x-first-death-*} and
+ * {@code x-last-death-*} name the queue, reason and exchange of the first and of the latest death.
  *
  * <p>As RabbitMQ 3.10 (rabbit_dead_letter), but for the order of former deaths: that one turns it around each time.
  */
 public final class DeadLetter {
+    /** The broker's own header for how many deliveries from a quorum queue had failed: AMQP 1.0 counts on from there. No client sees it. */
+    public static final String FAILED_DELIVERIES = "x-death-delivery-count";
+
     private static final String DEATHS = "x-death";
     private static final String COUNT = "count";
     private static final String QUEUE = "queue";
@@ -54,12 +58,43 @@ public final class DeadLetter {
             String exchange,
             @Nullable String routingKey,
             long nowMillis) {
+        return of(dead, reason, queue, exchange, routingKey, 0, nowMillis);
+    }
+
+    /** Makes the dead letter of an entry, by the settings of the queue in which it died. */
+    public static DeadLetter of(
+            QueueEntry entry, DeathReason reason, String queue, QueueSettings settings, long nowMillis) {
+        long failures = settings.quorum() ? entry.deliveryCount + (reason == DeathReason.REJECTED ? 1L : 0L) : 0;
+        return of(
+                entry.message(),
+                reason,
+                queue,
+                String.valueOf(settings.deadLetterExchange()),
+                settings.deadLetterRoutingKey(),
+                failures,
+                nowMillis);
+    }
+
+    private static DeadLetter of(
+            Message dead,
+            DeathReason reason,
+            String queue,
+            String exchange,
+            @Nullable String routingKey,
+            long failures,
+            long nowMillis) {
         FieldTable headers = dead.header().headers();
         Map<String, @Nullable Object> changes = new LinkedHashMap<>();
         if (!headers.toMap().containsKey(DEATHS)) {
             changes.put("x-first-death-reason", reason.text());
             changes.put("x-first-death-queue", queue);
             changes.put("x-first-death-exchange", dead.exchange());
+        }
+        changes.put("x-last-death-reason", reason.text());
+        changes.put("x-last-death-queue", queue);
+        changes.put("x-last-death-exchange", dead.exchange());
+        if (failures > 0) {
+            changes.put(FAILED_DELIVERIES, failures);
         }
         List<Object> deaths = add(death(dead, reason, queue, nowMillis), folded(headers.items(DEATHS)));
         changes.put(DEATHS, deaths);

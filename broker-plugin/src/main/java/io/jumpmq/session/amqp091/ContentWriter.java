@@ -7,6 +7,7 @@ import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.DeadLetter;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
@@ -14,6 +15,7 @@ import io.jumpmq.value.ShortString;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -87,11 +89,14 @@ final class ContentWriter {
         }
         FieldTable headers = header.headers();
         Map<String, @Nullable Object> changes = new HashMap<>();
-        if (headers.toMap().containsKey("BCC")) {
+        if (headers.get("BCC") instanceof List) { // Anything else is data, such as an AMQP 1.0 application property.
             changes.put("BCC", null);
         }
+        if (headers.has(DeadLetter.FAILED_DELIVERIES)) {
+            changes.put(DeadLetter.FAILED_DELIVERIES, null);
+        }
         if (counts) {
-            changes.put("x-delivery-count", (long) delivery.deliveryCount());
+            changes.put("x-delivery-count", (long) Math.max(delivery.acquiredCount(), delivery.deliveryCount()));
             if (delivery.redelivered()) {
                 changes.put("x-acquired-count", (long) delivery.acquiredCount());
             }

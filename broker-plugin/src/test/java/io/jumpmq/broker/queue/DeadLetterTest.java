@@ -37,6 +37,12 @@ class DeadLetterTest {
                         "q1",
                         "x-first-death-exchange",
                         "origin",
+                        "x-last-death-reason",
+                        "expired",
+                        "x-last-death-queue",
+                        "q1",
+                        "x-last-death-exchange",
+                        "origin",
                         "x-death",
                         List.of(FieldTable.of(Map.of(
                                 "count",
@@ -101,6 +107,7 @@ class DeadLetterTest {
 
         assertThat(deaths(third)).extracting(death -> death.text("queue")).containsExactly("q3", "q2", "q1");
         assertThat(headers(third).text("x-first-death-queue")).isEqualTo("q1");
+        assertThat(headers(third).text("x-last-death-queue")).isEqualTo("q3");
     }
 
     @Test
