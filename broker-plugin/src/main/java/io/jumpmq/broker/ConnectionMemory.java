@@ -38,6 +38,7 @@ public final class ConnectionMemory {
     private final long littleBytes;
     private final MemoryBudget all;
     private final AtomicLong heldBytes = new AtomicLong();
+    private final AtomicLong allParkedBytes = new AtomicLong();
     private final AtomicReference<@Nullable Share> leader = new AtomicReference<>();
 
     ConnectionMemory(long limitBytes, MemoryBudget all) {
@@ -72,6 +73,11 @@ public final class ConnectionMemory {
         return heldBytes.get() + bytes <= shortBytes / 4;
     }
 
+    /** Whether there is memory for more {@linkplain Share#park parked} messages: up to half the limit. Any thread. */
+    public boolean mayPark() {
+        return allParkedBytes.get() <= limitBytes / 2;
+    }
+
     private boolean isShort() {
         return heldBytes.get() > shortBytes;
     }
@@ -81,6 +87,7 @@ public final class ConnectionMemory {
         private long bytes;
         private long toldBytes;
         private long movedBytes;
+        private long parkedBytes;
         private int stalledSeconds;
         private boolean waited;
 
@@ -109,6 +116,15 @@ public final class ConnectionMemory {
             if (!isLarge()) {
                 stopLeading();
             }
+        }
+
+        /**
+         * It now holds so much of messages that wait for an alarm to end. These are counted apart: against the watermark they
+         * would prolong the alarm, and against the limit they would starve the consumers that can end it.
+         */
+        public void park(long newBytes) {
+            allParkedBytes.addAndGet(newBytes - parkedBytes);
+            parkedBytes = newBytes;
         }
 
         /** Looks first: even an exchange that fails takes the cache line from all other cores. */

@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,13 +54,43 @@ public final class OperatorChannel {
 
     /**
      * Publishes a user's message. Completed when every queue has it or has refused it: with whether there was one;
-     * exceptionally with a {@link QueueUnreachableException} when one cannot be reached, and with an {@link AmqpException} when one is full.
+     * exceptionally with a {@link QueueUnreachableException} when one cannot be reached, with an {@link AlarmException} when the node
+     * of one has an alarm, and with an {@link AmqpException} when one is full.
      */
     public CompletableFuture<Boolean> publish(
             VirtualHost vhost, ExchangeRecord exchange, Message message, String user) {
+        return publish(
+                vhost, exchange, message, user, queues -> broker.congestion().alarmFor(queues));
+    }
+
+    /** As {@link #publish}, for a health check that fetches its message again at once: an alarm does not stop it. */
+    public CompletableFuture<Boolean> probe(VirtualHost vhost, ExchangeRecord exchange, Message message, String user) {
+        return publish(vhost, exchange, message, user, queues -> "");
+    }
+
+    private CompletableFuture<Boolean> publish(
+            VirtualHost vhost,
+            ExchangeRecord exchange,
+            Message message,
+            String user,
+            Function<QueuePort[], String> alarms) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         onHome(done, () -> {
-            boolean routed = publish(publisher(vhost), vhost, exchange, message, user, (settled, outcome) -> {
+            Publisher publisher = publisher(vhost);
+            QueuePort[] queues = publisher.route(exchange, message);
+            String alarm = alarms.apply(queues);
+            if (!alarm.isEmpty()) {
+                throw new AlarmException(alarm);
+            }
+            if (queues.length == 0 && ReplyAddresses.isReply(exchange, message)) {
+                counters.published(false, message.bodyBytes());
+                broker.replies().deliver(home, message, reached -> {
+                    ReplyAddresses.count(counters, exchange, reached, false);
+                    done.complete(reached);
+                });
+                return;
+            }
+            boolean routed = send(publisher, vhost, exchange, message, queues, user, (settled, outcome) -> {
                 if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
                     done.completeExceptionally(new QueueUnreachableException("a queue behind " + exchange));
                 } else if (outcome == PublishOutcome.REFUSED) {
@@ -80,15 +111,15 @@ public final class OperatorChannel {
     }
 
     /** Publishes a message; false: there is no queue for it, and nothing will be settled. */
-    private boolean publish(
+    private boolean send(
             Publisher publisher,
             VirtualHost vhost,
             ExchangeRecord exchange,
             Message message,
+            QueuePort[] queues,
             String user,
             Publication.Settlement settlement) {
         counters.published(false, message.bodyBytes());
-        QueuePort[] queues = publisher.route(exchange, message);
         if (vhost.isTraced()) {
             firehose(vhost, user).published(message, Publisher.names(queues));
         }
@@ -127,8 +158,9 @@ public final class OperatorChannel {
                 return;
             }
             try {
-                boolean routed =
-                        publish(publisher, move.vhost(), move.exchange(), message, move.user(), (settled, outcome) -> {
+                QueuePort[] queues = publisher.route(move.exchange(), message);
+                boolean routed = send(
+                        publisher, move.vhost(), move.exchange(), message, queues, move.user(), (settled, outcome) -> {
                             if (outcome == PublishOutcome.ACCEPTED) {
                                 queue.port.settle(home, Settlement.ACK, delivery);
                                 move(queue, publisher, move, moved + 1, done);

@@ -1,9 +1,12 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.metrics.ChannelCounters;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -102,7 +105,36 @@ public final class ReplyAddresses {
         }
     }
 
-    /** As {@link #deliver}, on this node only. Returns whether somebody waits. */
+    /**
+     * As {@link #deliver(Loop, Message)}, and answers on {@code from} whether a requester was waiting: at once for an address of this
+     * node. Another node is asked ahead of the reply, since a requester may leave as soon as it has that.
+     */
+    public void deliver(Loop from, Message message, Receiver<Boolean> reached) {
+        NodeId node = memberOf(message.routingKeyText());
+        if (node == null) {
+            reached.receive(deliverHere(from, message));
+        } else {
+            elsewhere.ask(from, node, message.routingKeyText(), reached);
+            elsewhere.deliver(from, node, message);
+        }
+    }
+
+    /** Whether a message that is routed to no queue is a direct reply. */
+    public static boolean isReply(ExchangeRecord exchange, Message message) {
+        return exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE) && isReplyName(message.routingKeyText());
+    }
+
+    /** Counts a direct reply: as routed if it reached its requester, else as unroutable. */
+    public static void count(ChannelCounters counters, ExchangeRecord exchange, boolean reached, boolean mandatory) {
+        exchange.counters().routed(reached ? 1 : 0);
+        if (reached) {
+            counters.routed();
+        } else {
+            counters.unroutable(mandatory);
+        }
+    }
+
+    /** As {@link #deliver(Loop, Message)}, on this node only. Returns whether somebody waits. */
     public boolean deliverHere(Loop from, Message message) {
         Requester requester = requesters.get(message.routingKeyText());
         if (requester != null) {

@@ -46,7 +46,9 @@ final class HealthResources {
                 .check("/health/checks/local-alarms", call -> alarms(ofThisNode()))
                 .check("/health/checks/virtual-hosts", call -> Answer.of(ok()))
                 .check("/health/checks/certificate-expiration/{within}/{unit}", this::certificates)
-                .check("/health/checks/node-is-mirror-sync-critical", call -> Answer.of(ok()))
+                .check(
+                        "/health/checks/node-is-mirror-sync-critical",
+                        call -> node.cluster().members().size() == 1 ? singleNode() : Answer.of(ok()))
                 .check("/health/checks/node-is-quorum-critical", call -> quorum())
                 .check("/health/checks/is-in-service", call -> inService())
                 .check("/health/checks/ready-to-serve-clients", call -> inService())
@@ -81,13 +83,17 @@ final class HealthResources {
         return whyNot.isEmpty() ? Answer.of(ok()) : Answer.unhealthy(failed(whyNot));
     }
 
+    private static Answer singleNode() {
+        Map<String, Object> map = ok();
+        map.put("reason", "single node cluster");
+        return Answer.of(map);
+    }
+
     /** Whether the others can still agree on changes when this node stops. */
     private Answer quorum() {
         List<MemberState> members = node.cluster().members();
         if (members.size() == 1) {
-            Map<String, Object> map = ok();
-            map.put("reason", "single node cluster");
-            return Answer.of(map);
+            return singleNode();
         }
         List<MemberState> voters = members.stream()
                 .filter(member -> member.role() != MemberState.Role.LEARNER)
@@ -246,7 +252,7 @@ final class HealthResources {
                         MessageProperties.NONE,
                         "test_message".getBytes(StandardCharsets.UTF_8));
         String user = call.user().name();
-        Call.await(channel.publish(vhost, exchange, message, user));
+        Call.await(channel.probe(vhost, exchange, message, user));
         List<OperatorChannel.Got> got = Call.await(channel.get(vhost, queue, 1, Settlement.ACK, user));
         return got.isEmpty() ? Answer.unhealthy(failed("the test message did not come back")) : Answer.of(ok());
     }

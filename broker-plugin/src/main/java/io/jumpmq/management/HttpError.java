@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import io.jumpmq.broker.AlarmException;
 import io.jumpmq.broker.catalog.NoQuorumException;
 import io.jumpmq.broker.catalog.OutcomeUnknownException;
 import io.jumpmq.broker.catalog.StaleEpochException;
@@ -54,6 +55,9 @@ final class HttpError extends RuntimeException {
         }
         if (failure instanceof QueueUnreachableException) {
             return new HttpError(SERVICE_UNAVAILABLE, "unreachable", reason);
+        }
+        if (failure instanceof AlarmException) {
+            return new HttpError(SERVICE_UNAVAILABLE, "resource_alarm", reason);
         }
         return switch (failure.reply()) {
             case NOT_FOUND -> new HttpError(NOT_FOUND, "not_found", reason);

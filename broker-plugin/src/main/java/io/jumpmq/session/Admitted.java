@@ -14,7 +14,7 @@ public abstract class Admitted implements Stage {
     protected Admitted(PacedConnection<?> connection, Admission admission) {
         this.connection = connection;
         this.admission = admission;
-        this.flow = new PublisherFlow(connection.context(), this::onAlarm);
+        this.flow = new PublisherFlow(connection.context(), connection.memory(), this::onAlarm);
     }
 
     /** Told why when an alarm begins that has it wait, and nothing when that ends. Not all protocols have a word for it. */

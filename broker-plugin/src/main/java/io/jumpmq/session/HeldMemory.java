@@ -66,6 +66,17 @@ public final class HeldMemory {
     /** It holds nothing any more. */
     public void release() {
         share.hold(0);
+        share.park(0);
+    }
+
+    /** {@link ConnectionMemory.Share#park}. */
+    void park(long bytes) {
+        share.park(bytes);
+    }
+
+    /** {@link ConnectionMemory#mayPark}. */
+    boolean mayPark() {
+        return all.mayPark();
     }
 
     /** Whether it may take so much before it needs it. What it holds counts here, for it may not have told of it yet. */

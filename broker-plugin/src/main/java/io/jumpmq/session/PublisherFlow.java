@@ -4,7 +4,6 @@ import io.jumpmq.broker.Congestion;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.QueuePort;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -25,14 +24,20 @@ public final class PublisherFlow {
     private static final long FLOW_MILLIS = 1_000;
 
     private final ConnectionContext context;
+    private final HeldMemory memory;
     private final Consumer<String> alarms;
     /** It publishes to this node. In a cluster that is forgotten after each read, unless the node is busy: the next may go elsewhere. */
     private boolean publishesHere;
 
     private Congestion congestion = Congestion.NONE;
 
-    /** It has published, or begun to, during an alarm that goes on. */
+    /** The alarm that blocks a message whatever its queues are; empty: there is none. */
+    private String generalAlarm = "";
+
+    /** It has begun a message during the general alarm, and the rest of that message stays unread. */
     private boolean waits;
+
+    private @Nullable Parked parked;
 
     private boolean blocked;
 
@@ -44,36 +49,81 @@ public final class PublisherFlow {
     /** Published to congested homes since it last waited for them. */
     private long aheadBytes;
 
-    /** Queues of other nodes that it published to while their homes were congested, until that is over. */
+    /** Queues of other nodes that it published to while their homes were busy, until that is over. */
     private final Set<QueuePort> congested = new LinkedHashSet<>();
+
+    /** A complete message that waits for the alarms of its queues' nodes to end. */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    private record Parked(QueuePort[] queues, Runnable retry) {}
 
     /**
      * Of a connection that has not published yet.
      *
      * @param alarms told why when an alarm begins that has it wait, and nothing when it ends
      */
-    public PublisherFlow(ConnectionContext context, Consumer<String> alarms) {
+    public PublisherFlow(ConnectionContext context, HeldMemory memory, Consumer<String> alarms) {
         this.context = context;
+        this.memory = memory;
         this.alarms = alarms;
+        lookAtNode(); // Its first message may be in the read that opened it.
     }
 
-    /** It begins to publish. In a cluster only the whole message tells which nodes it goes to. */
+    /** It begins to publish. In a cluster only the whole message tells which nodes it goes to: see {@link #alarmFor}. */
     public void beginPublish() {
-        waits |= publishesHere && congestion.isAlarm() && !context.broker().isClustered();
+        waits |= !generalAlarm.isEmpty();
+    }
+
+    /** Whether this node had an alarm at the last {@link #look}. */
+    public boolean isAlarmHere() {
+        return congestion.isAlarm();
+    }
+
+    /** The alarm that forbids publishing to these queues now; empty: there is none. */
+    public String alarmFor(QueuePort[] queues) {
+        return congestion.alarmFor(queues);
+    }
+
+    /**
+     * Keeps a message back until {@link #alarmFor} its queues is empty. Nothing more is decoded meanwhile, so that order holds.
+     *
+     * @param retry publishes the message; it may park it again
+     */
+    public void park(Message message, QueuePort[] queues, Runnable retry) {
+        parked = new Parked(queues, retry);
+        memory.park(message.footprint());
     }
 
     /** Whether nothing more that it sends is looked at: it has published, or begun to, during an alarm. */
     public boolean isWaiting() {
-        return waits;
+        return waits || parked != null;
     }
 
     /** Finds out what this node can take; to be called before anything is decoded. */
     public void look() {
-        congestion = context.broker().congestion();
-        if (waits && !congestion.isAlarm()) {
-            waits = false;
-            context.output().resume(); // With what has come after it began to publish.
+        lookAtNode();
+        if (isWaiting() && awaitedAlarm().isEmpty()) {
+            stopWaiting();
         }
+    }
+
+    private void lookAtNode() {
+        congestion = context.broker().congestion();
+        if (context.broker().isClustered()) {
+            generalAlarm = memory.mayPark() ? "" : Congestion.MEMORY.reason();
+        } else {
+            generalAlarm = congestion.reason();
+        }
+    }
+
+    private void stopWaiting() {
+        Parked message = parked;
+        waits = false;
+        parked = null;
+        memory.park(0);
+        if (message != null) {
+            message.retry.run();
+        }
+        context.output().resume(); // With what has come after it began to publish.
     }
 
     /** It publishes to these queues: only who does is kept from it, and by nobody's congestion but that of their nodes. */
@@ -84,28 +134,26 @@ public final class PublisherFlow {
             throttled |= queue.isThrottled();
             if (queue.isHere()) {
                 isHere = true;
-            } else if (hasToWait(queue.congestion(), message)) {
-                congested.add(queue);
+            } else if (isBusy(queue)) {
+                aheadBytes += message.footprint();
+                if (aheadBytes > MAX_AHEAD_BYTES) {
+                    congested.add(queue);
+                }
             }
         }
         throttledBytes += throttled ? message.footprint() : 0;
         publishesHere |= isHere;
-        waits |= isHere && congestion.isAlarm();
     }
 
-    private boolean hasToWait(@Nullable HomeCongestion there, Message message) {
-        if (there == null) {
-            return false;
-        }
-        aheadBytes += message.footprint();
-        return !there.alarm().isEmpty() || aheadBytes > MAX_AHEAD_BYTES;
+    private static boolean isBusy(QueuePort remote) {
+        return HomeCongestion.BUSY.equals(remote.congestion());
     }
 
     /** How long it must not be read now, in milliseconds; its client is told when an alarm begins and ends. */
     public long pauseMillis() {
         look();
-        HomeCongestion there = congested.isEmpty() ? null : worstElsewhere();
-        String alarm = waits ? congestion.reason() : there == null ? "" : there.alarm();
+        boolean awaitsHomes = awaitsHomes();
+        String alarm = isWaiting() ? awaitedAlarm() : "";
         if (alarm.isEmpty() == blocked) {
             blocked = !blocked;
             alarms.accept(alarm);
@@ -120,24 +168,23 @@ public final class PublisherFlow {
         if (context.broker().isClustered()) {
             publishesHere = isBusy;
         }
-        return waits || isBusy || there != null ? CONGESTED_MILLIS : throttleMillis;
+        return isWaiting() || isBusy || awaitsHomes ? CONGESTED_MILLIS : throttleMillis;
     }
 
-    /** Why it has to wait for other nodes, an alarm first; null: no longer. */
-    private @Nullable HomeCongestion worstElsewhere() {
-        HomeCongestion worst = null;
-        for (Iterator<QueuePort> queues = congested.iterator(); queues.hasNext(); ) {
-            HomeCongestion there = queues.next().congestion();
-            if (there == null) {
-                queues.remove();
-            } else if (worst == null || worst.alarm().isEmpty()) {
-                worst = there;
-            }
+    private String awaitedAlarm() {
+        return parked == null ? generalAlarm : alarmFor(parked.queues);
+    }
+
+    /** Whether it has to wait for a home that is busy. An alarm there stops the next message to it, and nothing else. */
+    private boolean awaitsHomes() {
+        if (congested.isEmpty()) {
+            return false;
         }
-        if (worst == null) {
+        congested.removeIf(queue -> !isBusy(queue));
+        if (congested.isEmpty()) {
             aheadBytes = 0;
         }
-        return worst;
+        return !congested.isEmpty();
     }
 
     /** For operators. */

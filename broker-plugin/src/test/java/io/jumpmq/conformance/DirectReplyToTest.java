@@ -133,15 +133,19 @@ class DirectReplyToTest {
     }
 
     @Test
-    void aMandatoryReplyToAnAddressIsDeliveredAndReturned() throws Exception {
-        Channel client = broker.channel();
+    void aMandatoryReplyIsReturnedOnlyWhenItsRequesterIsGone() throws Exception {
+        Channel client = broker.anotherChannel();
         Inbox replies = new Inbox(client);
         client.basicConsume(REPLY_TO, true, replies);
         String address = request(client, null);
+        Channel server = broker.connect().createChannel();
         BlockingQueue<String> returned = new LinkedBlockingQueue<>();
-        client.addReturnListener((code, text, exchange, key, properties, body) -> returned.add(code + " " + text));
-        client.basicPublish("", address, true, null, "reply".getBytes(UTF_8));
-        assertThat(returned.poll(10, TimeUnit.SECONDS)).isEqualTo("312 NO_ROUTE");
-        assertThat(replies.next().getBody()).asString(UTF_8).isEqualTo("reply");
+        server.addReturnListener(
+                (code, text, exchange, key, properties, body) -> returned.add(code + " " + new String(body, UTF_8)));
+        server.basicPublish("", address, true, null, "in time".getBytes(UTF_8));
+        assertThat(replies.next().getBody()).asString(UTF_8).isEqualTo("in time");
+        client.close();
+        server.basicPublish("", address, true, null, "too late".getBytes(UTF_8));
+        assertThat(returned.poll(10, TimeUnit.SECONDS)).isEqualTo("312 too late");
     }
 }

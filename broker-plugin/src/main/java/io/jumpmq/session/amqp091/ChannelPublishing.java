@@ -21,6 +21,7 @@ import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.security.User;
+import io.jumpmq.session.PublisherFlow;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ReplyCode;
@@ -92,7 +93,7 @@ final class ChannelPublishing {
 
     /** The arguments of basic.publish; {@link #publish} follows when the content is there. */
     void onPublish(ByteBuf in) {
-        connection.beginPublish();
+        connection.flow().beginPublish();
         int start = in.readerIndex();
         try {
             in.skipBytes(RESERVED_SHORT);
@@ -124,16 +125,41 @@ final class ChannelPublishing {
         if ((flags & IMMEDIATE) != 0) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "immediate=true");
         }
+        publish(to, message, publisher.route(to.exchange, message));
+    }
+
+    /** An alarm has ended. The route found before it still holds unless the catalog has changed. */
+    private void publishParked(Target before, Message message, QueuePort[] queues) {
+        if (channel.isOpen()) {
+            connection.during(Method.BasicPublish.ID);
+            Target to = target();
+            publish(to, message, to.version == before.version ? queues : publisher.route(to.exchange, message));
+        }
+    }
+
+    private void publish(Target to, Message message, QueuePort[] queues) {
+        PublisherFlow flow = connection.flow();
+        if (!flow.alarmFor(queues).isEmpty()) {
+            Receiver<Message> retry = channel.guarded(parked -> publishParked(to, parked, queues));
+            flow.park(message, queues, () -> retry.receive(message));
+            return;
+        }
         boolean mandatory = (flags & MANDATORY) != 0;
         ChannelMode mode = channel.mode();
         counters.published(mode instanceof ConfirmMode, message.body().length);
-        QueuePort[] queues = publisher.route(to.exchange, message);
-        connection.publishing(message, queues);
+        flow.publishing(message, queues);
         if (connection.vhost().isTraced()) {
             connection.firehose(channel.number()).published(message, Publisher.names(queues));
         }
         if (mode instanceof TransactionMode transaction) {
             transaction.publish(to.exchange, message, mandatory, Publisher.names(queues));
+        } else if (queues.length == 0 && ReplyAddresses.isReply(to.exchange, message)) {
+            long number = mode instanceof ConfirmMode confirms ? confirms.open() : 0;
+            reply(to.exchange, message, mandatory, () -> {
+                if (channel.isOpen() && mode instanceof ConfirmMode confirms) {
+                    confirms.settle(number, PublishOutcome.ACCEPTED);
+                }
+            });
         } else if (!isRoutable(to.exchange, message, mandatory, queues)) {
             if (mode instanceof ConfirmMode confirms) {
                 confirms.settle(confirms.open(), PublishOutcome.ACCEPTED);
@@ -159,7 +185,10 @@ final class ChannelPublishing {
         QueuePort[] queues = exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
                 ? publisher.route(exchange, message)
                 : named(names);
-        if (isRoutable(exchange, message, mandatory, queues)) {
+        if (queues.length == 0 && ReplyAddresses.isReply(exchange, message)) {
+            commit.sent();
+            reply(exchange, message, mandatory, commit::answered);
+        } else if (isRoutable(exchange, message, mandatory, queues)) {
             commit.sent();
             publisher.send(message, queues, 0, 0, commit);
         }
@@ -173,13 +202,28 @@ final class ChannelPublishing {
                 .toArray(QueuePort[]::new);
     }
 
+    /** Sends a direct reply, and goes on. A mandatory one is returned first if its requester is gone. */
+    private void reply(ExchangeRecord exchange, Message message, boolean mandatory, Runnable then) {
+        ReplyAddresses addresses = replies.addresses();
+        if (!mandatory) {
+            ReplyAddresses.count(counters, exchange, addresses.isOpen(message.routingKeyText()), false);
+            addresses.deliver(channel.loop(), message);
+            then.run();
+            return;
+        }
+        addresses.deliver(channel.loop(), message, channel.guarded(reached -> {
+            ReplyAddresses.count(counters, exchange, reached, true);
+            if (!reached && channel.isOpen()) {
+                writer.giveBack(message, ReplyCode.NO_ROUTE.name());
+            }
+            then.run();
+        }));
+    }
+
     /** Counts a message, and sees to one that goes to no queue. */
     private boolean isRoutable(ExchangeRecord exchange, Message message, boolean mandatory, QueuePort[] queues) {
         if (Publisher.count(counters, exchange, queues, mandatory)) {
             return true;
-        }
-        if (exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)) {
-            replies.addresses().deliver(channel.loop(), message);
         }
         if (mandatory) {
             writer.giveBack(message, ReplyCode.NO_ROUTE.name());

@@ -3,8 +3,6 @@ package io.jumpmq.session.amqp091;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.session.Admission;
 import io.jumpmq.session.Admitted;
 import io.jumpmq.session.ConnectionInfo;
@@ -209,14 +207,6 @@ final class OpenConnection extends Admitted implements ConnectionState {
 
     int frameMax() {
         return tuning.frameMax();
-    }
-
-    void beginPublish() {
-        flow().beginPublish();
-    }
-
-    void publishing(Message message, QueuePort[] queues) {
-        flow().publishing(message, queues);
     }
 
     // What the machine does for channels.

@@ -147,7 +147,8 @@ final class TransactionMode implements ChannelMode {
             }
         }
 
-        private void answered() {
+        /** One of the awaited answers has come. */
+        void answered() {
             if (--open == 0) {
                 pending = null;
                 settleAll();

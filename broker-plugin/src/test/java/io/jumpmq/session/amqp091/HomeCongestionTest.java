@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Publishers wait for the nodes that have the queues which they publish to, and for no others. */
@@ -205,13 +206,15 @@ class HomeCongestionTest {
         others.far.broker().memory().limit(0);
         others.near.advance(1_000);
         List<String> alarms = new ArrayList<>();
-        PublisherFlow flow = new PublisherFlow(((ConnectionMachine) toFar.machine()).context(), alarms::add);
+        ConnectionMachine machine = (ConnectionMachine) toFar.machine();
+        PublisherFlow flow = new PublisherFlow(machine.context(), machine.memory(), alarms::add);
 
-        for (TwoNodes home : List.of(nodes, others, nodes)) {
-            flow.publishing(
-                    new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]),
-                    new QueuePort[] {home.near.vhost().requireQueue("far").port()});
-        }
+        flow.park(
+                new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]),
+                Stream.of(nodes, others, nodes)
+                        .map(home -> home.near.vhost().requireQueue("far").port())
+                        .toArray(QueuePort[]::new),
+                () -> alarms.add("published"));
 
         assertThat(flow.pauseMillis()).isEqualTo(PublisherFlow.CONGESTED_MILLIS);
         assertThat(alarms).containsExactly("low on memory on node n2");

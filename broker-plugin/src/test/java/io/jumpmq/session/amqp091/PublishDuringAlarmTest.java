@@ -1,0 +1,154 @@
+package io.jumpmq.session.amqp091;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.FrameWriter;
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.ConnectionMemory;
+import io.jumpmq.session.ConnectionSettings;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A message that is published during an alarm reaches no queue and is not confirmed until the alarm ends, a connection's first too. */
+class PublishDuringAlarmTest {
+    private static final int LARGE_BYTES = 1 << 20;
+
+    private enum Setup {
+        SINGLE_NODE,
+        LOCAL_QUEUE_IN_A_CLUSTER,
+        REMOTE_QUEUE
+    }
+
+    private SteppedBroker entry;
+    private SteppedBroker home;
+    private String queue;
+
+    private void start(Setup setup) throws IOException {
+        TwoNodes nodes = new TwoNodes();
+        entry = setup == Setup.SINGLE_NODE ? new SteppedBroker() : nodes.near;
+        home = setup == Setup.REMOTE_QUEUE ? nodes.far : entry;
+        queue = setup == Setup.REMOTE_QUEUE ? "far" : "near";
+        play(open(), "> 1 queue.declare queue=" + queue + "\n< 1 queue.declare-ok");
+    }
+
+    private SteppedPeer open() throws IOException {
+        SteppedPeer peer = new SteppedPeer(entry);
+        play(peer, "> open\n> 1 channel.open\n< 1 channel.open-ok");
+        return peer;
+    }
+
+    /** Fails if the broker says more than the script expects. */
+    private static void play(SteppedPeer peer, String script) throws IOException {
+        new Conversation("script", peer).play(script.lines().toList());
+    }
+
+    private String publish(String body) {
+        return "> 1 basic.publish routing-key=%s\n> 1 header size=%d\n> 1 body %s\n"
+                .formatted(queue, body.length(), body);
+    }
+
+    private void limitMemory(long bytes) {
+        home.broker().memory().limit(bytes);
+        entry.advance(2_000);
+    }
+
+    private int ready() {
+        entry.advance(1_000);
+        return home.vhost().requireQueue(queue).port().figures().ready();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theFirstMessageWaitsAndStaysAheadOfTheSecond(Setup setup) throws IOException {
+        start(setup);
+        limitMemory(0);
+        SteppedPeer peer = open();
+        play(peer, "> 1 confirm.select\n< 1 confirm.select-ok\n" + publish("one") + publish("two"));
+        assertThat(ready()).isZero();
+
+        limitMemory(Long.MAX_VALUE);
+        assertThat(ready()).isEqualTo(2);
+        assertThat(peer.next()).as("a confirm").isNotNull();
+        play(open(), "> 1 basic.get queue=" + queue + "\n< 1 basic.get-ok\n< 1 header size=3\n< 1 body one");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aTransactionIsNotCommittedBeforeTheAlarmEnds(Setup setup) throws IOException {
+        start(setup);
+        limitMemory(0);
+        SteppedPeer peer = open();
+        play(peer, "> 1 tx.select\n< 1 tx.select-ok\n" + publish("one") + "> 1 tx.commit");
+        assertThat(ready()).isZero();
+
+        limitMemory(Long.MAX_VALUE);
+        play(peer, "< 1 tx.commit-ok");
+        assertThat(ready()).isOne();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aMessageThatWasHalfSentWhenTheAlarmBeganWaits(Setup setup) throws IOException {
+        start(setup);
+        SteppedPeer peer = open();
+        play(peer, "> 1 basic.publish routing-key=" + queue + "\n> 1 header size=2\n> 1 body a");
+        limitMemory(0);
+        play(peer, "> 1 body b");
+        assertThat(ready()).isZero();
+
+        limitMemory(Long.MAX_VALUE);
+        assertThat(ready()).isOne();
+    }
+
+    @Test
+    void aMessageIsRoutedByTheCatalogAsItIsAfterTheAlarm() throws IOException {
+        start(Setup.LOCAL_QUEUE_IN_A_CLUSTER);
+        limitMemory(0);
+        play(open(), publish("one"));
+        play(open(), """
+                > 1 queue.delete queue=near
+                < 1 queue.delete-ok
+                > 1 queue.declare queue=near
+                < 1 queue.declare-ok
+                """);
+
+        limitMemory(Long.MAX_VALUE);
+        assertThat(ready()).isOne();
+    }
+
+    private SteppedClient publishLarge() {
+        SteppedClient client = entry.connect(ConnectionSettings.DEFAULT);
+        ByteBuf out = SteppedClient.opening();
+        FrameWriter.method(out, 1, new Method.BasicPublish("", queue, false, false));
+        FrameWriter.content(out, 1, new byte[] {0, 0}, new byte[LARGE_BYTES], 131_072);
+        client.receive(ByteBufUtil.getBytes(out));
+        return client;
+    }
+
+    @Test
+    void waitingMessagesAreBoundedAndDoNotCountAgainstTheWatermark() throws IOException {
+        start(Setup.LOCAL_QUEUE_IN_A_CLUSTER);
+        limitMemory(0);
+        int fitting = 3;
+        ConnectionMemory memory = entry.broker().memory().connections();
+        memory.open().park(memory.limitBytes() / 2 - (long) fitting * LARGE_BYTES);
+        List<SteppedClient> clients = new ArrayList<>();
+        for (int i = 0; i < fitting; i++) {
+            clients.add(publishLarge());
+        }
+        assertThat(clients).allMatch(client -> client.unreadBytes() == 0);
+        assertThat(publishLarge().unreadBytes()).isGreaterThan(LARGE_BYTES);
+        assertThat(entry.broker().memory().heldBytes()).isLessThan(LARGE_BYTES);
+
+        clients.forEach(SteppedClient::hangUp);
+        assertThat(publishLarge().unreadBytes()).as("their memory is free").isZero();
+        limitMemory(Long.MAX_VALUE);
+        assertThat(ready()).isEqualTo(2);
+    }
+}
