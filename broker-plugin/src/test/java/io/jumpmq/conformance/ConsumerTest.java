@@ -1,5 +1,6 @@
 package io.jumpmq.conformance;
 
+import com.rabbitmq.client.AMQP;
 import static io.jumpmq.conformance.BrokerUnderTest.await;
 import static io.jumpmq.conformance.BrokerUnderTest.reply;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -54,7 +55,8 @@ class ConsumerTest {
         String queue = broker.queue();
         assertThat(broker.reply(c -> {
                     c.basicConsume(queue, true, "mine", new Inbox(c));
-                    c.basicConsume(queue, true, "mine", new Inbox(c));
+                    // The client's basicConsume would refuse the tag without asking the broker.
+                    c.rpc(new AMQP.Basic.Consume.Builder().queue(queue).consumerTag("mine").noAck().build());
                 }))
                 .isEqualTo("connection 530 NOT_ALLOWED - attempt to reuse consumer tag 'mine'");
     }
