@@ -65,7 +65,8 @@ class ChannelTest {
             } else {
                 holder.close();
             }
-            GetResponse found = other.basicGet(queue, true);
+            // RabbitMQ may answer the close before it has requeued the message.
+            GetResponse found = TestedBroker.isRabbitMq() ? broker.next(queue) : other.basicGet(queue, true);
             assertThat(found).as("in round %d", i).isNotNull();
             assertThat(text(found.getBody())).isEqualTo("first" + i);
         }
@@ -100,7 +101,7 @@ class ChannelTest {
         Connection connection = broker.connect();
         Channel one = connection.createChannel();
         Channel two = connection.createChannel();
-        assertThat(reply(one, c -> c.exchangeDeclare(unique("x"), "nonsense"))).startsWith("connection 503");
+        assertThat(reply(one, c -> c.basicRecover(false))).startsWith("connection 540");
         await().until(() -> !two.isOpen() && !connection.isOpen());
         assertThat(broker.channel().isOpen()).isTrue();
     }

@@ -87,11 +87,11 @@ class ConnectionTest {
     @Test
     void aClientMayAskForLess() throws Exception {
         ConnectionFactory factory = factory();
-        factory.setRequestedFrameMax(4_096);
+        factory.setRequestedFrameMax(TestedBroker.smallestFrameMax());
         factory.setRequestedChannelMax(3);
         factory.setRequestedHeartbeat(7);
         AMQConnection connection = (AMQConnection) broker.connect(factory);
-        assertThat(connection.getFrameMax()).isEqualTo(4_096);
+        assertThat(connection.getFrameMax()).isEqualTo(TestedBroker.smallestFrameMax());
         assertThat(connection.getChannelMax()).isEqualTo(3);
         assertThat(connection.getHeartbeat()).isEqualTo(7);
     }
@@ -99,7 +99,7 @@ class ConnectionTest {
     @Test
     void bodiesAreCutToTheAgreedFrameSize() throws Exception {
         ConnectionFactory factory = factory();
-        factory.setRequestedFrameMax(4_096);
+        factory.setRequestedFrameMax(TestedBroker.smallestFrameMax());
         Connection connection = broker.connect(factory);
         Channel channel = connection.createChannel();
         String queue = channel.queueDeclare().getQueue();

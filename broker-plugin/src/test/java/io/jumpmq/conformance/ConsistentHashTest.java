@@ -71,7 +71,6 @@ class ConsistentHashTest {
     }
 
     @Test
-    @JumpMqOnly("RabbitMQ 3.10 has no limit; 4.2 has this one")
     void aWeightBeyondTenThousandIsRefused() throws Exception {
         String exchange = exchange(null);
         String queue = broker.channel()
@@ -269,7 +268,11 @@ class ConsistentHashTest {
             for (int i = 0; i < 50; i++) {
                 channel.basicPublish(exchange, "k" + i, true, null, new byte[] {1});
             }
-            channel.waitForConfirmsOrDie(5_000);
+            if (TestedBroker.isRabbitMq()) { // It nacks what it routes to a queue that is being deleted.
+                assertThat(channel.waitForConfirms(5_000)).isTrue();
+            } else {
+                channel.waitForConfirmsOrDie(5_000);
+            }
             assertThat(returned).isEmpty();
         });
     }

@@ -1,10 +1,10 @@
 package io.jumpmq.conformance;
 
-import com.rabbitmq.client.AMQP;
 import static io.jumpmq.conformance.BrokerUnderTest.await;
 import static io.jumpmq.conformance.BrokerUnderTest.reply;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
@@ -56,7 +56,11 @@ class ConsumerTest {
         assertThat(broker.reply(c -> {
                     c.basicConsume(queue, true, "mine", new Inbox(c));
                     // The client's basicConsume would refuse the tag without asking the broker.
-                    c.rpc(new AMQP.Basic.Consume.Builder().queue(queue).consumerTag("mine").noAck().build());
+                    c.rpc(new AMQP.Basic.Consume.Builder()
+                            .queue(queue)
+                            .consumerTag("mine")
+                            .noAck()
+                            .build());
                 }))
                 .isEqualTo("connection 530 NOT_ALLOWED - attempt to reuse consumer tag 'mine'");
     }

@@ -2,6 +2,7 @@ package io.jumpmq.conformance;
 
 import static io.jumpmq.conformance.BrokerUnderTest.await;
 import static io.jumpmq.conformance.BrokerUnderTest.unique;
+import static io.jumpmq.conformance.TestedBroker.expected;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.Channel;
@@ -16,6 +17,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The life of exchanges: declaring, finding, deleting. */
 class ExchangeTest {
+    private static final String BAD_TYPE =
+            expected("connection 503 COMMAND_INVALID", "channel 406 PRECONDITION_FAILED");
+
     private static final String DEFAULT_EXCHANGE =
             "channel 403 ACCESS_REFUSED - operation not permitted on the default exchange";
 
@@ -175,22 +179,22 @@ class ExchangeTest {
     }
 
     @Test
-    void anUnknownTypeEndsTheConnection() throws Exception {
+    void anUnknownTypeIsRefused() throws Exception {
         assertThat(broker.reply(c -> c.exchangeDeclare(unique("x"), "x-nonsense")))
-                .isEqualTo("connection 503 COMMAND_INVALID - unknown exchange type 'x-nonsense'");
+                .isEqualTo(BAD_TYPE + " - unknown exchange type 'x-nonsense'");
     }
 
     @Test
-    void anEmptyTypeEndsTheConnection() throws Exception {
+    void anEmptyTypeIsRefused() throws Exception {
         assertThat(broker.reply(c -> c.exchangeDeclare(unique("x"), "")))
-                .isEqualTo("connection 503 COMMAND_INVALID - invalid exchange type ''");
+                .isEqualTo(BAD_TYPE + " - invalid exchange type ''");
     }
 
     @Test
-    void anUnknownTypeOfAnExchangeThatIsThereEndsTheConnectionToo() throws Exception {
+    void anUnknownTypeOfAnExistingExchangeIsRefused() throws Exception {
         String exchange = broker.exchange("direct");
         assertThat(broker.reply(c -> c.exchangeDeclare(exchange, "x-nonsense")))
-                .isEqualTo("connection 503 COMMAND_INVALID - unknown exchange type 'x-nonsense'");
+                .isEqualTo(BAD_TYPE + " - unknown exchange type 'x-nonsense'");
     }
 
     @Test

@@ -18,6 +18,7 @@ import static io.jumpmq.conformance.RawAmqp.HEARTBEAT;
 import static io.jumpmq.conformance.RawAmqp.METHOD;
 import static io.jumpmq.conformance.RawAmqp.QUEUE_DECLARE;
 import static io.jumpmq.conformance.RawAmqp.QUEUE_DECLARE_OK;
+import static io.jumpmq.conformance.TestedBroker.expected;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -36,12 +37,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What a well-behaved client never sends. */
 class ProtocolTest {
     private static final byte[] OUR_HEADER = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
+    private static final byte[] AMQP_10_SASL_HEADER = {'A', 'M', 'Q', 'P', 3, 1, 0, 0};
 
     @ParameterizedTest
-    @CsvSource({"0, 0, 9, 2", "0, 0, 8, 0", "9, 9, 9, 9", "1, 1, 0, 10"})
+    @CsvSource({"0, 0, 8, 0", "9, 9, 9, 9", "1, 1, 0, 10", "1, 1, 8, 0", "1, 1, 9, 1"})
     void anotherVersionIsAnsweredWithTheRightHeader(int a, int b, int c, int d) throws Exception {
         try (RawAmqp raw = RawAmqp.connect()) {
             raw.sendHeader(a, b, c, d);
+            assertThat(raw.readToEnd()).isEqualTo(expected(OUR_HEADER, AMQP_10_SASL_HEADER));
+        }
+    }
+
+    @Test
+    void anotherRevisionOfVersion09IsAnsweredWithTheHeaderOf091() throws Exception {
+        try (RawAmqp raw = RawAmqp.connect()) {
+            raw.sendHeader(0, 0, 9, 2);
             assertThat(raw.readToEnd()).isEqualTo(OUR_HEADER);
         }
     }
@@ -52,7 +62,7 @@ class ProtocolTest {
         try (RawAmqp raw = RawAmqp.connect()) {
             raw.send(greeting.getBytes(US_ASCII));
             byte[] answer = raw.readToEnd();
-            assertThat(Arrays.copyOf(answer, 8)).isEqualTo(OUR_HEADER);
+            assertThat(Arrays.copyOf(answer, 8)).isEqualTo(expected(OUR_HEADER, AMQP_10_SASL_HEADER));
         }
     }
 
@@ -60,16 +70,6 @@ class ProtocolTest {
     void aClientOfVersion09IsTaken() throws Exception {
         try (RawAmqp raw = RawAmqp.connect()) {
             raw.sendHeader(1, 1, 0, 9);
-            raw.expect(CONNECTION_START);
-        }
-    }
-
-    @ParameterizedTest
-    @CsvSource({"1, 1, 8, 0", "1, 1, 9, 1"})
-    @RabbitMqOnly("AMQP 0-8 has other methods, and no clients any more")
-    void clientsOfVersion08AreTaken(int a, int b, int c, int d) throws Exception {
-        try (RawAmqp raw = RawAmqp.connect()) {
-            raw.sendHeader(a, b, c, d);
             raw.expect(CONNECTION_START);
         }
     }
@@ -446,11 +446,18 @@ class ProtocolTest {
 
     @Test
     void aFrameBeyondTheAgreedSizeIsRefused() throws Exception {
-        try (RawAmqp raw = RawAmqp.open(2047, 4096, 0)) {
-            raw.send(new Octets().u8(METHOD).u16(1).u32(4097).raw(new byte[10]).toBytes());
+        int frameMax = TestedBroker.smallestFrameMax();
+        try (RawAmqp raw = RawAmqp.open(2047, frameMax, 0)) {
+            raw.send(new Octets()
+                    .u8(METHOD)
+                    .u16(1)
+                    .u32(frameMax + 1)
+                    .raw(new byte[10])
+                    .toBytes());
             assertThat(raw.connectionClose())
                     .isEqualTo(
-                            "connection 501 FRAME_ERROR - type 1, all octets = <<>>: {frame_too_large,4097,4088} (0, 0)");
+                            "connection 501 FRAME_ERROR - type 1, all octets = <<>>: {frame_too_large,%d,%d} (0, 0)",
+                            frameMax + 1, frameMax - 8);
         }
     }
 

@@ -82,9 +82,12 @@ class QueueArgumentsTest {
                 .contains("void")
                 .contains(name);
         String queue = broker.ownQueue();
+        String mismatch = TestedBroker.isRabbitMq() && name.equals("x-queue-type")
+                ? "none but current is 'classic'"
+                : "the value 'undefined' of type 'void' but current is none";
         assertThat(broker.reply(c -> c.queueDeclare(queue, false, true, false, arguments)))
                 .isEqualTo("channel 406 PRECONDITION_FAILED - inequivalent arg '" + name + "' for queue '" + queue
-                        + "' in vhost '/': received the value 'undefined' of type 'void' but current is none");
+                        + "' in vhost '/': received " + mismatch);
     }
 
     @Test

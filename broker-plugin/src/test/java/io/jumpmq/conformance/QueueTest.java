@@ -4,6 +4,7 @@ import static io.jumpmq.conformance.BrokerUnderTest.await;
 import static io.jumpmq.conformance.BrokerUnderTest.reply;
 import static io.jumpmq.conformance.BrokerUnderTest.take;
 import static io.jumpmq.conformance.BrokerUnderTest.unique;
+import static io.jumpmq.conformance.TestedBroker.expected;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP;
@@ -255,7 +256,11 @@ class QueueTest {
         broker.channel().queueDeclare(queue, false, false, false, Map.of("x-queue-type", "classic"));
         assertThat(redeclare(queue, false, false, false, Map.of("x-queue-type", "quorum")))
                 .isEqualTo(inequivalent(
-                        queue, "x-queue-type", "the value 'quorum' of type 'longstr' but current is none"));
+                        queue,
+                        "x-queue-type",
+                        expected(
+                                "the value 'quorum' of type 'longstr' but current is none",
+                                "'quorum' but current is 'classic'")));
     }
 
     @Test

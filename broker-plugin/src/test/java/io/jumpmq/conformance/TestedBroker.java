@@ -53,6 +53,16 @@ public final class TestedBroker {
         return IS_RABBITMQ;
     }
 
+    /** What a test expects where the two brokers differ; {@code docs/compatibility.md} lists the differences. */
+    public static <T> T expected(T ofJumpMq, T ofRabbitMq) {
+        return IS_RABBITMQ ? ofRabbitMq : ofJumpMq;
+    }
+
+    /** The smallest frame_max that the broker accepts. */
+    static int smallestFrameMax() {
+        return expected(4_096, 8_192);
+    }
+
     static boolean isCluster() {
         return NODES > 1;
     }

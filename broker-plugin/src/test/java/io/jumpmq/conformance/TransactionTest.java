@@ -64,8 +64,13 @@ class TransactionTest {
         channel.basicPublish(exchange, "", null, bytes("1"));
         channel.messageCount(queue);
         broker.channel().queueDelete(gone);
-        channel.txCommit();
-        assertThat(broker.drain(queue, 1)).containsExactly("1");
+        if (TestedBroker.isRabbitMq()) {
+            assertThat(BrokerUnderTest.replyTo(channel::txCommit))
+                    .startsWith("connection 506 RESOURCE_ERROR - failed to deliver message");
+        } else {
+            channel.txCommit();
+            assertThat(broker.drain(queue, 1)).containsExactly("1");
+        }
     }
 
     @Test

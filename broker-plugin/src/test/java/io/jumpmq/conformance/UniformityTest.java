@@ -100,7 +100,7 @@ class UniformityTest {
     }
 
     @Test
-    @JumpMqOnly("RabbitMQ 3.10 has no such addresses, and jump is the default here")
+    @JumpMqOnly("jump is the default here")
     void byRoutingKeyOverAmqp10() throws Exception {
         ConnectionFactory factory = BrokerUnderTest.factory();
         ConnectionOptions login = new ConnectionOptions().user("guest").password("guest");

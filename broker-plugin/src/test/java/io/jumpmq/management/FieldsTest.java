@@ -45,14 +45,35 @@ class FieldsTest {
      * @param types allowed, by the field's path
      * @param notHere what only RabbitMQ has
      * @param onlyHere what only we have
+     * @param removed those of {@code types} that RabbitMQ no longer has
      */
-    record Section(String resource, Map<String, Set<String>> types, List<String> notHere, List<String> onlyHere) {
+    record Section(
+            String resource,
+            Map<String, Set<String>> types,
+            List<String> notHere,
+            List<String> onlyHere,
+            List<String> removed) {
         @Override
         public String toString() {
             return resource;
         }
 
-        boolean mayHave(String field) {
+        /** Asserts that the tested broker has the listed fields with their types, and no others. */
+        void check(Map<String, Set<String>> seen) {
+            List<String> absent = Api.isRabbitMq() ? removed : List.of();
+            assertThat(types.keySet())
+                    .filteredOn(field -> !seen.containsKey(field))
+                    .as("missing from %s", resource)
+                    .containsExactlyInAnyOrderElementsOf(absent);
+            assertThat(seen.keySet())
+                    .filteredOn(field -> !types.containsKey(field) && !mayHave(field))
+                    .as("not listed for %s", resource)
+                    .isEmpty();
+            types.forEach((field, allowed) ->
+                    assertThat(seen.getOrDefault(field, Set.of())).as(field).isSubsetOf(allowed));
+        }
+
+        private boolean mayHave(String field) {
             return (Api.isRabbitMq() ? notHere : onlyHere).stream().anyMatch(name -> covers(name, field));
         }
 
@@ -85,7 +106,8 @@ class FieldsTest {
     private static Section section(String block) {
         // A line that is indented further goes on with the one before.
         String[] lines = block.replaceAll("\n {4}", " ").split("\n", -1);
-        Section section = new Section(lines[0], new TreeMap<>(), new ArrayList<>(), new ArrayList<>());
+        Section section =
+                new Section(lines[0], new TreeMap<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
         for (int i = 1; i < lines.length; i++) {
             String line = lines[i].strip();
             int colon = line.lastIndexOf(": ");
@@ -94,6 +116,8 @@ class FieldsTest {
                 section.notHere.addAll(fields);
             } else if (line.startsWith("+ ")) {
                 section.onlyHere.addAll(fields);
+            } else if (line.startsWith("! ")) {
+                section.removed.addAll(fields);
             } else {
                 Set<String> types = Set.of(line.substring(0, colon).split("\\|", -1));
                 fields.forEach(field -> section.types.put(field, types));
@@ -175,24 +199,13 @@ class FieldsTest {
     @MethodSource("sections")
     void fieldsAreThoseOfRabbitMq(Section section) {
         // RabbitMQ collects its figures every five seconds.
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(Api.isRabbitMq() ? 25 : 10))
-                .pollInterval(Duration.ofMillis(200))
-                .untilAsserted(() -> compare(section));
+        Awaitility.await().pollInterval(Duration.ofMillis(200)).untilAsserted(() -> compare(section));
     }
 
     private void compare(Section section) {
         Map<String, Set<String>> seen = new TreeMap<>();
         collect(answer(section.resource), "", section, seen);
-        assertThat(seen.keySet()).containsAll(section.types.keySet());
-        seen.forEach((field, types) -> {
-            Set<String> allowed = section.types.get(field);
-            if (allowed == null) {
-                assertThat(section.mayHave(field)).as("unknown field %s", field).isTrue();
-            } else {
-                assertThat(allowed).as(field).containsAll(types);
-            }
-        });
+        section.check(seen);
     }
 
     private JsonNode answer(String resource) {

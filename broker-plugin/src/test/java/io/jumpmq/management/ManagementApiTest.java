@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import static io.jumpmq.conformance.TestedBroker.expected;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * RabbitMQ's management API, as its clients use it. Each case runs against JumpMQ, and with {@code -Dmanagement.uri} and
- * {@code -Dbroker.uri} against a RabbitMQ 3.10: what passes here has to pass there.
+ * {@code -Dbroker.uri} against RabbitMQ 4; a test states both outcomes where they differ.
  */
 class ManagementApiTest {
     private static final String DIRECT = "exchanges/%2f/amq.direct";
@@ -80,7 +81,11 @@ class ManagementApiTest {
     void aWrongPasswordIsRefused() {
         Api.Answer answer = api.as("guest", "wrong").get("overview").expect(401);
         assertThat(answer.json().path("error").asText()).isEqualTo("not_authorized");
-        assertThat(answer.header("www-authenticate")).startsWith("Basic");
+        if (Api.isRabbitMq()) {
+            assertThat(answer.header("www-authenticate")).isNull();
+        } else {
+            assertThat(answer.header("www-authenticate")).startsWith("Basic");
+        }
     }
 
     @Test
@@ -186,7 +191,7 @@ class ManagementApiTest {
         // Here it is what messages take, which is nothing in an idle node; RabbitMQ counts all of its process.
         assertThat(node.path("mem_used").asLong())
                 .isBetween(Api.isRabbitMq() ? 1L : 0L, node.path("mem_limit").asLong());
-        assertThat(api.get("nodes/nobody@nowhere").status()).isEqualTo(Api.isRabbitMq() ? 500 : 404);
+        assertThat(api.get("nodes/nobody@nowhere").status()).isEqualTo(404);
     }
 
     @Test
@@ -558,10 +563,8 @@ class ManagementApiTest {
                 .expect(201);
         api.put("vhosts/" + vhost, "").expect(204);
         JsonNode document = api.get("vhosts/" + vhost).expect(200).json();
-        if (!Api.isRabbitMq()) { // 3.10 forgets both with the second request.
-            assertThat(document.path("description").asText()).isEqualTo("for a test");
-            assertThat(document.path("tags").get(0).asText()).isEqualTo("a");
-        }
+        assertThat(document.path("description").asText()).isEqualTo("for a test");
+        assertThat(document.path("tags").path(0).asText()).isEqualTo("a");
         api.put("queues/" + vhost + "/q", "{}").expect(201);
         api.put("vhost-limits/" + vhost + "/max-queues", "{\"value\":7}").expect(204);
         assertThat(api.get("vhost-limits/" + vhost)
@@ -1064,10 +1067,16 @@ class ManagementApiTest {
                 JsonNode document = answer.has("items") ? answer.path("items").path(0) : answer;
                 assertThat(document.path("messages_persistent").asInt()).isEqualTo(persistent);
                 assertThat(document.path("message_bytes_persistent").asInt()).isEqualTo(bytes);
-                assertThat(document.path("messages_ready_ram").asInt()).isEqualTo(ready);
+                // RabbitMQ loads only the head of this queue from disk, and its listings omit the timestamp.
+                assertThat(document.path("messages_ready_ram").asInt()).isEqualTo(expected(ready, 1));
                 assertThat(document.path("messages_unacknowledged_ram").asInt()).isEqualTo(unacknowledged);
                 JsonNode head = document.path("head_message_timestamp");
-                assertThat(head.isNull() ? null : Long.valueOf(head.asLong())).isEqualTo(timestamp);
+                if (Api.isRabbitMq() && answer.has("items")) {
+                    assertThat(head.isMissingNode()).isTrue();
+                } else {
+                    assertThat(head.isNull() ? null : Long.valueOf(head.asLong()))
+                            .isEqualTo(timestamp);
+                }
             });
         }
     }
@@ -1110,10 +1119,11 @@ class ManagementApiTest {
         JsonNode refusal = api.post(
                         "exchanges/%2f/" + Api.unique("none") + "/publish",
                         "{\"properties\":{},\"routing_key\":\"k\",\"payload\":\"m\",\"payload_encoding\":\"string\"}")
-                .expect(400)
+                .expect(expected(400, 404))
                 .json();
-        assertThat(refusal.path("error").asText()).isEqualTo("bad_request");
-        assertThat(refusal.path("reason").asText()).startsWith("404 NOT_FOUND - no exchange 'none-");
+        assertThat(refusal.path("error").asText()).isEqualTo(expected("bad_request", "not_found"));
+        assertThat(refusal.path("reason").asText())
+                .startsWith(expected("404 NOT_FOUND - no exchange 'none-", "exchange_not_found"));
     }
 
     @Test
@@ -1139,7 +1149,7 @@ class ManagementApiTest {
     void usersAreDeletedTogetherOnlyIfAllAreThere() {
         String user = user("management");
         api.post("users/bulk-delete", "{\"users\":[\"" + user + "\",\"" + Api.unique("none") + "\"]}")
-                .expect(400);
+                .expect(expected(400, 204));
         // RabbitMQ deletes those that it finds.
         api.get("users/" + user).expect(Api.isRabbitMq() ? 404 : 200);
     }
@@ -1159,12 +1169,7 @@ class ManagementApiTest {
     @Test
     void probesGetTheirAnswers() {
         for (String check : List.of(
-                "alarms",
-                "local-alarms",
-                "virtual-hosts",
-                "node-is-mirror-sync-critical",
-                "node-is-quorum-critical",
-                "protocol-listener/amqp")) {
+                "alarms", "local-alarms", "virtual-hosts", "node-is-quorum-critical", "protocol-listener/amqp")) {
             assertThat(api.get("health/checks/" + check)
                             .expect(200)
                             .json()
@@ -1172,6 +1177,10 @@ class ManagementApiTest {
                             .asText())
                     .isEqualTo("ok");
         }
+        JsonNode mirrors = api.get("health/checks/node-is-mirror-sync-critical")
+                .expect(expected(200, 404))
+                .json();
+        assertThat(mirrors.path("status").asText()).isEqualTo(expected("ok", ""));
         JsonNode missing = api.get("health/checks/port-listener/1").expect(503).json();
         assertThat(missing.path("reason").asText()).isEqualTo("No active listener");
         assertThat(missing.path("missing").asInt()).isEqualTo(1);

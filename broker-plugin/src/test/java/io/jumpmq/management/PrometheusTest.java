@@ -10,6 +10,8 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -70,14 +72,10 @@ class PrometheusTest {
         Map<String, String> types = rabbit == null
                 ? scrape("/metrics").types()
                 : Scrape.of(URI.create(rabbit).getPort(), "/metrics").types();
-        expected.types()
-                .forEach((name, allowed) ->
-                        assertThat(types.get("rabbitmq_" + name)).as(name).isIn(allowed));
-        assertThat(types.keySet())
-                .filteredOn(name -> name.startsWith("rabbitmq_"))
-                .map(name -> name.substring("rabbitmq_".length()))
-                .allMatch(name -> expected.types().containsKey(name)
-                        || (rabbit == null ? expected.onlyHere() : expected.notHere()).contains(name));
+        expected.check(types.keySet().stream()
+                .filter(name -> name.startsWith("rabbitmq_"))
+                .collect(Collectors.toMap(
+                        name -> name.substring("rabbitmq_".length()), name -> Set.of(types.get(name)))));
     }
 
     private static Scrape scrape(String path) throws Exception {

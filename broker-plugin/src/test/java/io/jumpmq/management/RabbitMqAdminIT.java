@@ -24,11 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * RabbitMQ's own script {@code rabbitmqadmin}, unmodified, as its management plugin brings it. Where that is not installed
  * this is skipped, unless {@code -Dclients.required=true}: then it fails. With {@code -Dmanagement.uri} the same goes to a
- * real RabbitMQ.
+ * real RabbitMQ. {@code -Drabbitmq.home} names an installation other than Debian's.
  */
 class RabbitMqAdminIT {
 
-    private static final Path INSTALLED = Path.of("/usr/lib/rabbitmq/lib");
+    private static final Path INSTALLED = Path.of(System.getProperty("rabbitmq.home", "/usr/lib/rabbitmq/lib"));
     private static final long PATIENCE_SECONDS = 60;
 
     @TempDir

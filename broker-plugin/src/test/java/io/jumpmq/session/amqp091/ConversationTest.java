@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp091;
 
+import static io.jumpmq.conformance.TestedBroker.expected;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.DataInputStream;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * The scripts in {@code session}: what a client says and what it is answered, octet by octet and with time given. With
  * {@code -Dbroker.uri=amqp://…} they are played to that broker, but for those where time passes or JumpMQ differs.
+ * A line that begins with {@code [JumpMQ]} or {@code [RabbitMQ]} is played to that broker alone.
  */
 class ConversationTest {
     private static final @Nullable String URI_OF_BROKER = System.getProperty("broker.uri");
@@ -33,10 +35,22 @@ class ConversationTest {
         }
     }
 
+    /** Lines for the other broker become empty, so that a failure names the right line number. */
+    private static List<String> lines(Path script) throws IOException {
+        String tested = expected("[JumpMQ]", "[RabbitMQ]");
+        String other = expected("[RabbitMQ]", "[JumpMQ]");
+        return Files.readAllLines(script).stream()
+                .map(line -> line.startsWith(other) ? "" : line)
+                .map(line -> line.startsWith(tested)
+                        ? line.substring(tested.length()).strip()
+                        : line)
+                .toList();
+    }
+
     @ParameterizedTest
     @MethodSource("scripts")
     void theConversationGoesAsWritten(Path script) throws IOException {
-        List<String> lines = Files.readAllLines(script);
+        List<String> lines = lines(script);
         if (URI_OF_BROKER == null) {
             SteppedBroker broker = new SteppedBroker();
             new Conversation(script.getFileName().toString(), new SteppedPeer(broker)).play(lines);
@@ -56,7 +70,7 @@ class ConversationTest {
     void theConversationGoesAsWrittenWhereverQueuesAre(Path script) throws IOException {
         Assumptions.assumeTrue(URI_OF_BROKER == null);
         TwoNodes nodes = TwoNodes.allQueuesFar();
-        new Conversation(script.getFileName().toString(), new SteppedPeer(nodes.near)).play(Files.readAllLines(script));
+        new Conversation(script.getFileName().toString(), new SteppedPeer(nodes.near)).play(lines(script));
         assertThat(nodes.near.vhost().queues()).noneMatch(queue -> queue.port().isHere());
         assertThat(nodes.failures()).isEmpty();
     }
