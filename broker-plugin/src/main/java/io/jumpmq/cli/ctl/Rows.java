@@ -8,10 +8,16 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** What a listing prints: columns and rows, in the forms that rabbitmqctl knows. */
 record Rows(List<String> columns, List<List<JsonNode>> rows) {
     private static final ObjectMapper MAPPER = new ObjectMapper();
+
+    /** What spreadsheets take for the start of a formula, the full-width forms included. */
+    private static final Pattern FORMULA = Pattern.compile("\\h*[=+\\-@\uFF1D\uFF0B\uFF0D\uFF20]");
+
+    private static final Pattern NUMBER = Pattern.compile("-\\d+(\\.\\d+)?");
 
     /** Tab-separated, as it is meant for scripts. */
     String tabbed(boolean headers) {
@@ -32,8 +38,18 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
         if (headers) {
             text.append(csv(columns));
         }
-        rows.forEach(row -> text.append(csv(row.stream().map(Rows::cell).toList())));
+        rows.forEach(row -> text.append(csv(row.stream().map(Rows::inertCell).toList())));
         return text.toString();
+    }
+
+    /** An apostrophe makes a spreadsheet show a text that it would otherwise run as a formula. Numbers stay numbers. */
+    private static String inertCell(JsonNode value) {
+        String cell = cell(value);
+        return FORMULA.matcher(cell).lookingAt()
+                        && !value.isNumber()
+                        && !NUMBER.matcher(cell).matches()
+                ? "'" + cell
+                : cell;
     }
 
     private static String csv(List<String> fields) {
