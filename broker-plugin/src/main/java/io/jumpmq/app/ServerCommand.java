@@ -160,9 +160,9 @@ final class ServerCommand implements Callable<Integer> {
         }
         List<String> listening = new ArrayList<>();
         broker.listeners().forEach(listener -> listening.add(listener.described()));
-        System.out.printf(
-                "JumpMQ is ready: %s (%d ms)%n",
-                String.join(", ", listening), (System.nanoTime() - started) / 1_000_000);
+        // One write: printf writes each part by itself, and log lines of other threads would land between them.
+        System.out.print("JumpMQ is ready: " + String.join(", ", listening) + " ("
+                + (System.nanoTime() - started) / 1_000_000 + " ms)" + System.lineSeparator());
         MemoryRelease.start(broker::heldBytes);
         return process.serve(broker);
     }
