@@ -2,15 +2,18 @@ package io.jumpmq.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.text.TextException;
+import io.jumpmq.text.TextStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
- * Keys, one a line, as bytes: nothing is decoded, so a key is hashed as a broker would hash it. A line ends with a line
- * feed, a carriage return before it is dropped, and the last line needs no end.
+ * Keys, one a line, as the bytes that a broker would hash. {@link TextStream} finds the lines and converts UTF-16 to UTF-8; no other
+ * byte is changed.
  */
 final class Keys {
     /** Takes the bytes from offset, length on; they are valid during the call only. */
@@ -18,9 +21,6 @@ final class Keys {
     interface Taker {
         void take(byte[] bytes, int offset, int length);
     }
-
-    /** Longer lines are not keys: a routing key has at most 255 bytes, a header some thousands. */
-    private static final int MAX_LENGTH = 1 << 20;
 
     private Keys() {}
 
@@ -31,39 +31,24 @@ final class Keys {
         }
     }
 
-    static void read(InputStream in, Taker taker) throws IOException {
-        byte[] buffer = new byte[1 << 16];
-        int start = 0;
-        int end = 0;
-        int scanned = 0;
-        while (true) {
-            while (scanned < end) {
-                if (buffer[scanned] == '\n') {
-                    takeLine(buffer, start, scanned, taker);
-                    start = scanned + 1;
-                }
-                scanned++;
-            }
-            if (start > 0) {
-                System.arraycopy(buffer, start, buffer, 0, end - start);
-                end -= start;
-                scanned -= start;
-                start = 0;
-            } else if (end == buffer.length) {
-                if (end >= MAX_LENGTH) {
-                    throw new UsageException("a line of more than " + MAX_LENGTH + " bytes: keys are read one a line");
-                }
-                buffer = Arrays.copyOf(buffer, end * 2);
-            }
-            int read = in.read(buffer, end, buffer.length - end);
-            if (read < 0) {
-                break;
-            }
-            end += read;
+    /**
+     * Reads keys.
+     *
+     * @return notes for the user about lines that may not be the keys that were meant
+     */
+    static List<String> read(InputStream in, Taker taker) throws IOException {
+        Oddities oddities = new Oddities();
+        try {
+            TextStream.forEachLine(in, (bytes, offset, length) -> {
+                oddities.inspect(bytes, offset, length);
+                taker.take(bytes, offset, length);
+            });
+        } catch (TextException e) {
+            throw new UsageException("cannot read the keys, one a line: " + e.getMessage());
         }
-        if (end > start) {
-            takeLine(buffer, start, end, taker);
-        }
+        return oddities.firstLines.entrySet().stream()
+                .map(first -> "note: line " + first.getValue() + " " + first.getKey())
+                .toList();
     }
 
     /** A taker of hexadecimal lines that hands on the bytes they stand for. */
@@ -80,16 +65,40 @@ final class Keys {
         };
     }
 
-    private static void takeLine(byte[] buffer, int start, int end, Taker taker) {
-        int length = end - start;
-        for (int i = start; i < end; i++) {
-            if (buffer[i] == 0) {
-                throw new UsageException("a key with a zero byte: binary keys are given in hexadecimal, with --hex");
+    /** Lines that are valid keys, but more often a slip of an editor: the first of each kind. */
+    private static final class Oddities {
+        private final Map<String, Long> firstLines = new LinkedHashMap<>();
+        private long line;
+
+        void inspect(byte[] bytes, int offset, int length) {
+            line++;
+            boolean ascii = true;
+            for (int i = offset; i < offset + length; i++) {
+                if (bytes[i] == 0) {
+                    throw new UsageException("a key with a zero byte in line " + line
+                            + ": binary keys are given in hexadecimal, with --hex");
+                }
+                ascii &= bytes[i] > 0;
+            }
+            if (length == 0) {
+                firstLines.putIfAbsent("is blank and counts as the empty key", line);
+                return;
+            }
+            boolean padded = isPadding(bytes[offset]) || isPadding(bytes[offset + length - 1]);
+            if (!ascii) {
+                String key = new String(bytes, offset, length, UTF_8);
+                padded |= isPadding(key.charAt(0)) || isPadding(key.charAt(key.length() - 1));
+                if (key.indexOf('\uFFFD') >= 0) {
+                    firstLines.putIfAbsent("is not UTF-8; its bytes are hashed as they are", line);
+                }
+            }
+            if (padded) {
+                firstLines.putIfAbsent("begins or ends with white space, which is part of the key", line);
             }
         }
-        if (length > 0 && buffer[end - 1] == '\r') {
-            length--;
+
+        private static boolean isPadding(int character) {
+            return character == '\t' || (character > 0 && Character.isSpaceChar(character));
         }
-        taker.take(buffer, start, length);
     }
 }

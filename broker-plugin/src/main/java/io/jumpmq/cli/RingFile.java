@@ -2,12 +2,14 @@ package io.jumpmq.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.text.TextException;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.ring.DestinationCodec;
 import io.jumpmq.ring.RingSnapshot;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -31,7 +33,7 @@ final class RingFile {
     private static final int VERSION = 1;
     private static final String EXCHANGE = "exchange";
     private static final String EXCHANGE_MARK = "\0";
-    private static final long MAX_BYTES = 256L << 20;
+    private static final int MAX_BYTES = 256 << 20;
     private static final Set<String> FIELDS =
             new LinkedHashSet<>(List.of("version", "algorithm", "epoch", "digest", "buckets"));
 
@@ -39,21 +41,15 @@ final class RingFile {
 
     static RingState<String> read(Path file) {
         try {
-            if (Files.isDirectory(file)) {
-                throw new UsageException(file + " is a directory");
-            }
-            if (Files.size(file) > MAX_BYTES) {
-                throw new UsageException(file + " is larger than any ring file: more than " + MAX_BYTES + " bytes");
-            }
-            return parse(Json.MAPPER.readTree(Files.readAllBytes(file)));
+            return parse(Json.MAPPER.readTree(TextFile.read(file, MAX_BYTES).text()));
         } catch (JsonProcessingException e) {
             throw new UsageException(file + " is not a ring file: "
                     + (e.getLocation() == null ? "" : "line " + e.getLocation().getLineNr() + ": ")
                     + firstLine(e.getOriginalMessage()));
+        } catch (TextException | IllegalArgumentException e) {
+            throw new UsageException(file + " is not a ring file: " + e.getMessage());
         } catch (IOException e) {
             throw UsageException.of(file, e);
-        } catch (IllegalArgumentException e) {
-            throw new UsageException(file + " is not a ring file: " + e.getMessage());
         }
     }
 

@@ -214,14 +214,14 @@ final class UniformityCommand implements Callable<Integer> {
         Path path = Path.of(source);
         try {
             if (source.equals(STANDARD_INPUT)) {
-                Keys.read(console.in(), taker);
+                Keys.read(console.in(), taker).forEach(console::complain);
                 return;
             }
             if (Files.isDirectory(path)) {
                 throw new UsageException(source + " is a directory");
             }
             try (InputStream in = Files.newInputStream(path)) {
-                Keys.read(in, taker);
+                Keys.read(in, taker).forEach(console::complain);
             }
         } catch (IOException e) {
             throw UsageException.of(path, e);

@@ -1,7 +1,7 @@
 package io.jumpmq.config;
 
+import io.jumpmq.text.TextFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
@@ -136,9 +136,9 @@ final class Environment {
             return true;
         }
         try {
-            settings.set(name, option.key(), Files.readString(Path.of(file)).replaceFirst("\\R$", ""));
+            settings.set(name, option.key(), TextFile.read(Path.of(file)).text().replaceFirst("\\R$", ""));
         } catch (IOException e) {
-            problems.error(name + ": cannot read the file " + file + ": " + e.getMessage());
+            problems.error(name + ": cannot read the file " + file + ": " + TextFile.reason(e));
         }
         return true;
     }

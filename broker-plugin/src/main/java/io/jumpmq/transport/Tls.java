@@ -1,5 +1,7 @@
 package io.jumpmq.transport;
 
+import io.jumpmq.text.TextException;
+import io.jumpmq.text.TextFile;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
@@ -7,9 +9,9 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
@@ -49,8 +52,7 @@ public final class Tls {
             try {
                 CertificateFactory factory = CertificateFactory.getInstance("X.509");
                 while (matcher.find()) {
-                    byte[] block = matcher.group().getBytes(StandardCharsets.US_ASCII);
-                    certificates.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(block)));
+                    certificates.add((X509Certificate) factory.generateCertificate(pem(matcher.group())));
                 }
             } catch (CertificateException e) {
                 throw unusable(file, "a certificate in it cannot be read: " + e.getMessage(), e);
@@ -83,9 +85,10 @@ public final class Tls {
             throws FileSystemException {
         Chain own = Chain.read(certificates);
         Chain trusted = authorities == null ? null : Chain.read(authorities);
-        text(key); // For the reason, if it cannot be read.
+        InputStream chain = pem(text(certificates));
+        InputStream privateKey = pem(text(key));
         try {
-            SslContextBuilder builder = SslContextBuilder.forServer(certificates.toFile(), key.toFile())
+            SslContextBuilder builder = SslContextBuilder.forServer(chain, privateKey)
                     .sslProvider(SslProvider.JDK)
                     .protocols(PROTOCOLS);
             if (trusted != null) {
@@ -104,14 +107,21 @@ public final class Tls {
             throw unusable(
                     key,
                     "it holds no private key in PEM with PKCS #8 and without a password"
-                            + " (openssl pkcs8 -topk8 -nocrypt makes one of another)",
+                            + "; convert it with: openssl pkcs8 -topk8 -nocrypt -in " + key + " -out key.pk8.pem",
                     e);
         }
     }
 
+    private static InputStream pem(String text) {
+        return new ByteArrayInputStream(text.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    /** Bytes that are not UTF-8 do no harm in the comments around PEM's blocks. */
     private static String text(Path file) throws FileSystemException {
         try {
-            return Files.readString(file, StandardCharsets.ISO_8859_1);
+            return TextFile.read(file).lines().stream().map(TextFile.Line::text).collect(Collectors.joining("\n"));
+        } catch (TextException e) {
+            throw unusable(file, String.valueOf(e.getMessage()), e);
         } catch (NoSuchFileException e) {
             throw unusable(file, "there is no such file", e);
         } catch (IOException e) {

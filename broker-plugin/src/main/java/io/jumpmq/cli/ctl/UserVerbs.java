@@ -1,13 +1,10 @@
 package io.jumpmq.cli.ctl;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
-import java.io.BufferedReader;
+import io.jumpmq.text.TextStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +35,8 @@ final class UserVerbs {
                 ctl.console().err().print("Password: ");
                 ctl.console().err().flush();
             }
-            String line = new BufferedReader(new InputStreamReader(ctl.console().in(), UTF_8)).readLine();
-            if (line == null || line.isEmpty()) {
+            String line = TextStream.firstLine(ctl.console().in());
+            if (line.isEmpty()) {
                 throw CtlException.usage("user needs a password: as an argument, or on standard input");
             }
             return line;

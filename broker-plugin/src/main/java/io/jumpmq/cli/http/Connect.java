@@ -2,6 +2,7 @@ package io.jumpmq.cli.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -10,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -105,9 +107,10 @@ public final class Connect {
 
     private static String password(Path file) {
         try {
-            return Files.readString(file).lines().findFirst().orElse("");
+            List<TextFile.Line> lines = TextFile.read(file).lines();
+            return lines.isEmpty() ? "" : lines.get(0).strictText();
         } catch (IOException e) {
-            throw new IllegalArgumentException("--password-file " + file + " cannot be read", e);
+            throw new IllegalArgumentException("--password-file " + file + " cannot be read: " + TextFile.reason(e), e);
         }
     }
 
@@ -119,22 +122,24 @@ public final class Connect {
         }
         requirePrivate(file);
         try {
-            for (String line : Files.readAllLines(file)) {
-                int equals = line.indexOf('=');
-                if (equals > 0 && !line.startsWith("#")) {
-                    values.put(
-                            line.substring(0, equals).strip(),
-                            line.substring(equals + 1).strip());
+            for (TextFile.Line line : TextFile.read(file).lines()) {
+                if (line.text().indexOf('=') > 0 && !line.text().strip().startsWith("#")) {
+                    String[] keyAndValue = line.strictText().split("=", 2);
+                    values.put(key(file, line, keyAndValue[0].strip()), keyAndValue[1].strip());
                 }
             }
         } catch (IOException e) {
-            throw new IllegalArgumentException(file + " cannot be read: " + e.getMessage(), e);
-        }
-        if (!Set.of("uri", "username", "password", "cacert").containsAll(values.keySet())) {
-            throw new IllegalArgumentException(
-                    file + " may set uri, username, password and cacert, and sets " + values.keySet());
+            throw new IllegalArgumentException(file + " cannot be read: " + TextFile.reason(e), e);
         }
         return values;
+    }
+
+    private static String key(Path file, TextFile.Line line, String key) {
+        if (!Set.of("uri", "username", "password", "cacert").contains(key)) {
+            throw new IllegalArgumentException(file + " may set uri, username, password and cacert, but line "
+                    + line.number() + " sets '" + TextFile.visible(key) + "'");
+        }
+        return key;
     }
 
     private static void requirePrivate(Path file) {

@@ -1,8 +1,8 @@
 package io.jumpmq.cli.http;
 
+import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -44,7 +44,7 @@ final class Trust {
     }
 
     private static Collection<? extends Certificate> authorities(Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
+        try (InputStream in = TextFile.read(file).stream()) {
             Collection<? extends Certificate> authorities =
                     CertificateFactory.getInstance("X.509").generateCertificates(in);
             if (!authorities.isEmpty()) {

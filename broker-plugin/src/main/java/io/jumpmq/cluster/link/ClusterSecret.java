@@ -1,6 +1,8 @@
 package io.jumpmq.cluster.link;
 
+import io.jumpmq.text.TextFile;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -10,7 +12,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -19,12 +23,33 @@ public final class ClusterSecret {
     private static final String ALGORITHM = "HmacSHA256";
     private static final int NEW_BYTES = 32;
 
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
+
+    /** What this node's own proofs are made with. */
     private final SecretKeySpec key;
+
+    /** What other nodes' proofs may be made with: their copy of the file may have been saved with a byte order mark, or without. */
+    private final List<SecretKeySpec> accepted;
+
     private final int length;
 
-    private ClusterSecret(byte[] secret) {
-        key = new SecretKeySpec(secret, ALGORITHM);
-        length = secret.length;
+    /**
+     * A secret.
+     *
+     * @param verbatim the same as its file has it. Earlier releases took a byte order mark for a part of the secret, and accept only
+     *     proofs that are made so
+     */
+    private ClusterSecret(String secret, String verbatim) {
+        if (secret.isEmpty()) {
+            throw new IllegalArgumentException("the cluster secret is empty");
+        }
+        key = key(verbatim);
+        accepted = List.of(key, key(secret), key(BYTE_ORDER_MARK + secret));
+        length = secret.getBytes(StandardCharsets.UTF_8).length;
+    }
+
+    private static SecretKeySpec key(String text) {
+        return new SecretKeySpec(text.getBytes(StandardCharsets.UTF_8), ALGORITHM);
     }
 
     /**
@@ -33,11 +58,7 @@ public final class ClusterSecret {
      * @throws IllegalArgumentException when it is empty
      */
     public static ClusterSecret of(String text) {
-        String secret = text.strip();
-        if (secret.isEmpty()) {
-            throw new IllegalArgumentException("the cluster secret is empty");
-        }
-        return new ClusterSecret(secret.getBytes(StandardCharsets.UTF_8));
+        return new ClusterSecret(text.strip(), text.strip());
     }
 
     /**
@@ -46,15 +67,20 @@ public final class ClusterSecret {
      * @throws FileSystemException naming the file and what is wrong with it
      */
     public static ClusterSecret read(Path file) throws FileSystemException {
-        try {
-            return of(Files.readString(file));
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] content = in.readNBytes(TextFile.MAX_BYTES);
+            String secret = TextFile.of(content).text().strip();
+            String verbatim = new String(content, StandardCharsets.UTF_8);
+            boolean isUtf8 = Arrays.equals(verbatim.getBytes(StandardCharsets.UTF_8), content);
+            return new ClusterSecret(secret, isUtf8 ? verbatim.strip() : secret);
         } catch (FileSystemException e) {
             throw e;
         } catch (IOException | IllegalArgumentException e) {
             FileSystemException unusable = new FileSystemException(
                     file.toString(),
                     null,
-                    "it holds no secret: any text will do, such as that of `openssl rand -hex 32`");
+                    "it holds no secret: any text will do, such as that of `openssl rand -hex 32` (" + e.getMessage()
+                            + ")");
             unusable.initCause(e);
             throw unusable;
         }
@@ -90,6 +116,10 @@ public final class ClusterSecret {
 
     /** What only somebody can make of a message who knows the secret: 32 bytes. */
     byte[] proof(byte[] message) {
+        return proof(key, message);
+    }
+
+    private static byte[] proof(SecretKeySpec key, byte[] message) {
         try {
             Mac mac = Mac.getInstance(ALGORITHM);
             mac.init(key);
@@ -100,7 +130,7 @@ public final class ClusterSecret {
     }
 
     boolean proves(byte[] proof, byte[] message) {
-        return MessageDigest.isEqual(proof, proof(message));
+        return accepted.stream().anyMatch(candidate -> MessageDigest.isEqual(proof, proof(candidate, message)));
     }
 
     @Override

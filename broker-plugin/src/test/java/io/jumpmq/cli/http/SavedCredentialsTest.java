@@ -1,0 +1,97 @@
+package io.jumpmq.cli.http;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.app.TestCertificate;
+import io.jumpmq.text.Saved;
+import io.jumpmq.transport.Tls;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import picocli.CommandLine;
+
+/** Password files, {@code ~/.jumpmqrc} and PEM files work however they were saved. */
+class SavedCredentialsTest {
+    @TempDir
+    private static Path certificates;
+
+    private static TestCertificate certificate;
+    private static JumpMq broker;
+
+    @TempDir
+    Path home;
+
+    @BeforeAll
+    static void start() throws Exception {
+        certificate = TestCertificate.of(certificates, "server", 1);
+        broker = JumpMq.builder()
+                .port(-1)
+                .user("anna", "secrét", "administrator")
+                .management(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), certificate.tls())
+                .start();
+    }
+
+    @AfterAll
+    static void stop() {
+        broker.close();
+    }
+
+    private String whoami(String... options) {
+        Map<String, String> environment = Map.of(
+                "JUMPMQ_URI",
+                "https://localhost:" + broker.managementPort(),
+                "JUMPMQ_CACERT",
+                certificate.certificate().toString());
+        return CommandLine.populateCommand(new Connect(), options)
+                .client(environment, home)
+                .get(ManagementClient.path("whoami"))
+                .path("name")
+                .asText();
+    }
+
+    private void writeRc(byte[] content) throws IOException {
+        Files.setPosixFilePermissions(
+                Files.write(home.resolve(".jumpmqrc"), content), PosixFilePermissions.fromString("rw-------"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aPasswordFileAndTheRcFileLogIn(Saved saved) throws IOException {
+        Path password = saved.write(home.resolve("password"), "secrét\n");
+        assertThat(whoami("--username", "anna", "--password-file", password.toString()))
+                .isEqualTo("anna");
+        writeRc(saved.bytes("username = anna\npassword = secrét\n"));
+        assertThat(whoami()).isEqualTo("anna");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void pemFilesLoad(Saved saved) throws IOException {
+        Path chain = saved.write(home.resolve("chain.pem"), Files.readString(certificate.certificate()));
+        Path key = saved.write(home.resolve("key.pem"), Files.readString(certificate.key()));
+        assertThat(Tls.load(chain, key, chain, true, true).certificates().certificates())
+                .isEqualTo(certificate.tls().certificates().certificates());
+        assertThat(whoami("--cacert", chain.toString())).isEqualTo("guest");
+    }
+
+    @Test
+    void aStrayByteMattersOnlyOutsideComments() throws IOException {
+        writeRc("# für = anna\nusername = guest\n".getBytes(ISO_8859_1));
+        assertThat(whoami()).isEqualTo("guest");
+        writeRc("username = anna\npassword = secrét\n".getBytes(ISO_8859_1));
+        assertThatThrownBy(this::whoami).hasMessageContaining("line 2, column 16 is not UTF-8");
+    }
+}

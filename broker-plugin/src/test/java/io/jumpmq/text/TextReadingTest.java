@@ -1,0 +1,107 @@
+package io.jumpmq.text;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class TextReadingTest {
+    private static List<String> streamed(InputStream in) throws IOException {
+        List<String> lines = new ArrayList<>();
+        TextStream.forEachLine(in, (bytes, offset, length) -> lines.add(new String(bytes, offset, length, UTF_8)));
+        return lines;
+    }
+
+    private static List<String> streamed(byte[] content) throws IOException {
+        return streamed(new ByteArrayInputStream(content));
+    }
+
+    private static InputStream byteByByte(byte[] content) {
+        return new ByteArrayInputStream(content) {
+            @Override
+            public synchronized int read(byte[] into, int offset, int length) {
+                return super.read(into, offset, Math.min(length, 1));
+            }
+        };
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void everyWayOfSavingGivesTheSameLines(Saved saved) throws IOException {
+        List<String> lines = List.of("one", "", "Grüße 😀", "last");
+        byte[] content = saved.bytes(String.join("\n", lines) + "\n");
+        assertThat(TextFile.of(content).lines()).extracting(TextFile.Line::text).isEqualTo(lines);
+        assertThat(streamed(content)).isEqualTo(lines);
+        assertThat(streamed(byteByByte(content))).isEqualTo(lines);
+        assertThat(TextStream.firstLine(byteByByte(content))).isEqualTo("one");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void inputLargerThanTheBuffersKeepsEveryCharacter(Saved saved) throws IOException {
+        List<String> lines = Collections.nCopies(40_000, "ab" + "😀".repeat(7));
+        assertThat(streamed(saved.bytes(String.join("\n", lines))).equals(lines))
+                .isTrue();
+    }
+
+    @Test
+    void marksOfConcatenatedFilesAndCtrlZAreNotText() throws IOException {
+        byte[] content = "\uFEFFa\r\n\uFEFFb\r\n\u001A".getBytes(UTF_8);
+        assertThat(streamed(content)).containsExactly("a", "b");
+        assertThat(TextFile.of(content).lines()).extracting(TextFile.Line::text).containsExactly("a", "b");
+    }
+
+    @Test
+    void aCarriageReturnWithinALineOfAStreamIsData() throws IOException {
+        assertThat(streamed("a\rb\nc\rd".getBytes(UTF_8))).containsExactly("a\rb", "c\rd");
+    }
+
+    @Test
+    void aStrayByteIsReportedWithItsPlaceAndWithoutTheContent() throws IOException {
+        TextFile file = TextFile.of("fine\nsüß\n".getBytes(ISO_8859_1));
+        assertThat(file.lines().get(0).strictText()).isEqualTo("fine");
+        assertThatThrownBy(file::text).hasMessage("line 2, column 2 is not UTF-8: save the file as UTF-8");
+        assertThat(TextFile.of("\uFFFD".getBytes(UTF_8)).text()).isEqualTo("\uFFFD");
+    }
+
+    @Test
+    void truncatedUtf16IsRefused() {
+        byte[] content = Saved.UTF_16_LITTLE.bytes("abc");
+        assertThatThrownBy(() -> TextFile.of(Arrays.copyOf(content, content.length - 1)))
+                .isInstanceOf(TextException.class)
+                .hasMessageContaining("UTF-16");
+    }
+
+    @Test
+    void filesAndLinesHaveLimits() throws IOException {
+        assertThat(TextFile.read(byteByByte("12345".getBytes(UTF_8)), 5).text()).isEqualTo("12345");
+        assertThatThrownBy(() -> TextFile.read(byteByByte("123456".getBytes(UTF_8)), 5))
+                .hasMessageContaining("limit of 5 bytes");
+        assertThatThrownBy(() -> streamed("x".repeat(2 << 20).getBytes(UTF_8)))
+                .hasMessageContaining("a line is longer");
+    }
+
+    @Test
+    void aShortTypedLineIsReadWithoutWaitingForMore() throws IOException {
+        InputStream terminal = new ByteArrayInputStream("x\n".getBytes(UTF_8)) {
+            @Override
+            @SuppressWarnings("InputStreamSlowMultibyteRead")
+            public synchronized int read() {
+                assertThat(available()).as("bytes typed").isPositive();
+                return super.read();
+            }
+        };
+        assertThat(TextStream.firstLine(terminal)).isEqualTo("x");
+    }
+}

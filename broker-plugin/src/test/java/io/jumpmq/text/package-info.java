@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.text;
+
+import org.jspecify.annotations.NullMarked;
