@@ -1,10 +1,15 @@
 package io.jumpmq.broker;
 
-/** Told of what ends connections. On the catalog's loop. */
+import io.jumpmq.broker.catalog.QueueRecord;
+
+/** Told of new queues, and of what ends connections. On the catalog's loop. */
 public interface BrokerListener {
+    /** A queue was declared, on any node. */
+    default void queueDeclared(QueueRecord queue) {}
+
     /** Nobody may stay connected to this virtual host. */
-    void vhostDeleted(String vhost);
+    default void vhostDeleted(String vhost) {}
 
     /** This user may not stay connected. */
-    void userDeleted(String user);
+    default void userDeleted(String user) {}
 }

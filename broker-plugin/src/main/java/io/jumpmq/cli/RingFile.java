@@ -2,13 +2,13 @@ package io.jumpmq.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.text.TextException;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.ring.DestinationCodec;
 import io.jumpmq.ring.RingSnapshot;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.text.TextException;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;

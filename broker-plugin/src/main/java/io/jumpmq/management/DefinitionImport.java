@@ -2,6 +2,7 @@ package io.jumpmq.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
@@ -9,19 +10,27 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RingMember;
-import io.jumpmq.security.UserLimits;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
 import java.util.HashSet;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Has a node become what a document says, all of it or nothing; without effect where all is so already. */
+/**
+ * One import of a definitions document. What JumpMQ does not support is skipped and reported; the rest is imported as a whole or
+ * not at all, and has no effect where it exists already.
+ */
 final class DefinitionImport {
     private static final String QUEUE_TYPE = "x-queue-type";
-    private static final String NO_STREAMS = "there are no streams";
+    private static final String NO_STREAMS = "streams are not supported";
+    private static final String NO_FEDERATION = "federation is not supported";
+
+    /** Top-level objects of RabbitMQ's exports that only describe the exported virtual host. */
+    private static final Set<String> DESCRIPTIONS = Set.of("metadata", "limits");
 
     /** Exchange types that RabbitMQ has, with plugins, and that are not here unless a plugin brings them. */
     private static final Set<String> TYPES_OF_PLUGINS = Set.of(
@@ -36,170 +45,250 @@ final class DefinitionImport {
             "x-super-stream");
 
     private final Node node;
+    private final @Nullable String into;
+    private final int nodes;
+    private final ImportCommands commands = new ImportCommands();
+    private final ImportReport report = new ImportReport();
 
-    DefinitionImport(Node node) {
+    /** The queues and exchanges that were skipped, as their virtual host, kind and name: their bindings are skipped too. */
+    private final Set<List<String>> skipped = new HashSet<>();
+
+    /**
+     * An import.
+     *
+     * @param into the virtual host that takes everything, whichever the elements name; null: the whole broker
+     */
+    DefinitionImport(Node node, @Nullable String into) {
         this.node = node;
+        this.into = into;
+        this.nodes = node.cluster().members().size();
     }
 
     /**
-     * Imports all that is in a document.
+     * Imports a document, and logs the report.
      *
      * @throws HttpError when an element is bad, which it names; nothing has changed then
      */
-    void load(Fields document) {
-        ImportCommands all = new ImportCommands();
-        each(
-                document,
-                "vhosts",
-                "name",
-                (fields, element) -> all.add(
-                        element,
-                        new Command.CreateVhost(
-                                fields.requiredText("name"),
-                                fields.text(
-                                        "description", fields.object("metadata").text("description", "")),
-                                AccessResources.tags(
-                                        fields.has("tags")
-                                                ? fields.node().get("tags")
-                                                : fields.object("metadata")
-                                                        .node()
-                                                        .get("tags")),
-                                queueType(fields, all))));
-        each(document, "users", "name", (fields, element) -> {
-            String name = fields.requiredText("name");
-            all.add(element, AccessResources.command(name, fields));
-            if (fields.node().has("limits")) {
-                UserLimits limits = UserLimitResources.limits(fields.object("limits"));
-                all.add(element, new Command.SetUserLimits(name, limits));
+    ImportReport load(Fields document) {
+        for (DefinitionSection section : DefinitionSection.values()) {
+            int index = 0;
+            for (Fields fields : document.objects(section.key())) {
+                read(new Element(section, index++, fields));
             }
-        });
-        each(
-                document,
-                "permissions",
-                "user",
-                (fields, element) -> all.add(
-                        element,
-                        new Command.SetPermission(
-                                fields.requiredText("vhost"),
-                                fields.requiredText("user"),
-                                AccessResources.permission(fields))));
-        each(
-                document,
-                "topic_permissions",
-                "user",
-                (fields, element) -> all.add(
-                        element,
-                        TopicPermissionResources.command(
-                                fields.requiredText("vhost"), fields.requiredText("user"), fields)));
-        each(document, "global_parameters", "name", (fields, element) -> {
-            String name = fields.requiredText("name");
-            // What RabbitMQ knows a cluster by is another's.
-            if (!name.startsWith("internal")) {
-                all.add(
-                        element,
-                        GlobalParameterResources.command(name, fields.node().path("value")));
-            }
-        });
-        addVhostParts(document, all, null);
-        all.carryOut(node.broker());
-    }
-
-    /** Imports what belongs into one virtual host, whatever virtual host it says. */
-    void load(Fields document, VirtualHost vhost) {
-        ImportCommands all = new ImportCommands();
-        addVhostParts(document, all, vhost.name());
-        all.carryOut(node.broker());
-    }
-
-    /** What queues are unless they say it; streams there are not. */
-    private static String queueType(Fields vhost, ImportCommands all) {
-        String type = vhost.text("default_queue_type", vhost.object("metadata").text("default_queue_type", ""));
-        if (type.equals("stream") || type.equals("rabbit_stream_queue")) {
-            all.miss("virtual host '" + vhost.text("name") + "': its queues cannot be streams unless they say"
-                    + " otherwise: they are classic");
-            return "";
         }
-        return AccessResources.queueType(vhost);
+        document.node().properties().forEach(section -> skipIfUnknown(section.getKey(), section.getValue()));
+        commands.carryOut(node.broker());
+        report.log();
+        return report;
     }
 
-    private void addVhostParts(Fields document, ImportCommands all, @Nullable String into) {
-        each(document, "parameters", "name", (fields, element) -> addParameter(fields, element, all, into));
-        each(document, "policies", "name", (fields, element) -> {
-            String name = fields.requiredText("name");
-            if (fields.text("apply-to", "all").equals("streams")) {
-                all.leaveOut(vhost(fields, into), "policy", name, NO_STREAMS);
-            } else {
-                all.add(element, PolicyResources.command(vhost(fields, into), name, fields, false));
-            }
-        });
-        each(document, "queues", "name", (fields, element) -> addQueue(fields, element, all, vhost(fields, into)));
-        each(
-                document,
-                "exchanges",
-                "name",
-                (fields, element) -> addExchange(fields, element, all, vhost(fields, into)));
-        each(document, "bindings", "destination", (fields, element) -> {
-            Command.Bind bind = binding(fields, into);
-            if (!all.isLeftOut(bind.vhost(), "exchange", bind.source())
-                    && !all.isLeftOut(bind.vhost(), Documents.kind(bind.kind()), bind.destination())) {
-                all.add(element, bind);
-            }
-        });
-        each(document, "rings", "exchange", (fields, element) -> {
-            String vhost = vhost(fields, into);
-            String exchange = fields.requiredText("exchange");
-            Command.RingArray array = RingDocuments.array(fields);
-            requireNoOthers(vhost, exchange, array);
-            all.add(element, new Command.RestoreRing(vhost, exchange, array, OptionalLong.empty()));
-        });
+    /** Texts and numbers at the top level, such as versions, define nothing; nor does an empty section. */
+    private void skipIfUnknown(String key, JsonNode content) {
+        List<String> known = Stream.of(DefinitionSection.values())
+                .map(DefinitionSection::key)
+                .toList();
+        if (!content.isEmpty() && !known.contains(key) && !DESCRIPTIONS.contains(key)) {
+            report.skipped(
+                    new ImportReport.Item(key, key, null, "section '" + key + "'"),
+                    known.stream()
+                            .filter(section -> DefinitionSection.isSpeltLike(key, section))
+                            .findFirst()
+                            .map(section -> "unknown section; did you mean '" + section + "'?")
+                            .orElse("unknown section; the sections are " + String.join(", ", known)));
+        }
     }
 
-    private static String vhost(Fields fields, @Nullable String into) {
-        return into == null ? fields.requiredText("vhost") : into;
+    /** An element of a section, which is either added or skipped. */
+    private final class Element {
+        final DefinitionSection section;
+        final Fields fields;
+        final String name;
+        final String place;
+
+        Element(DefinitionSection section, int index, Fields fields) {
+            this.section = section;
+            this.fields = fields;
+            this.name = section.nameOf(fields.node());
+            this.place = section.key() + "[" + index + "]" + (name.isEmpty() ? "" : " ('" + name + "')");
+        }
+
+        String vhost() {
+            String vhost = into == null ? fields.text("vhost") : into;
+            if (vhost == null) {
+                throw section.missing("vhost");
+            }
+            return vhost;
+        }
+
+        void add(Command... carriedOut) {
+            for (Command command : carriedOut) {
+                commands.add(place, command);
+            }
+            report.imported(section, item());
+            fields.node()
+                    .fieldNames()
+                    .forEachRemaining(field -> section.meantBy(field, fields.node())
+                            .ifPresent(meant ->
+                                    warn("the field '" + field + "' is ignored; did you mean '" + meant + "'?")));
+        }
+
+        void skip(String reason) {
+            report.skipped(item(), reason);
+        }
+
+        void warn(String reason) {
+            report.warn(item(), reason);
+        }
+
+        private ImportReport.Item item() {
+            String vhost =
+                    section.isInVhost() ? vhost() : fields.node().path("vhost").textValue();
+            String description = section.describe(fields.node()) + (vhost == null ? "" : " in vhost '" + vhost + "'");
+            return new ImportReport.Item(section.key(), name, vhost, description);
+        }
+    }
+
+    /** Whatever is wrong with an element is reported with its place and its name. */
+    private void read(Element element) {
+        if (into != null && !element.section.isInVhost()) {
+            element.skip("only an import into the whole broker takes " + element.section.key());
+            return;
+        }
+        try {
+            element.section.requireFields(element.fields);
+            add(element, element.fields);
+        } catch (HttpError e) {
+            throw HttpError.badRequest(element.place + ": " + e.reason());
+        } catch (AmqpException e) {
+            throw HttpError.badRequest(element.place + ": " + e.getMessage());
+        }
+    }
+
+    private void add(Element element, Fields fields) {
+        switch (element.section) {
+            case VHOSTS -> addVhost(element, fields);
+            case USERS -> addUser(element, fields);
+            case PERMISSIONS ->
+                element.add(new Command.SetPermission(
+                        element.vhost(), fields.requiredText("user"), AccessResources.permission(fields)));
+            case TOPIC_PERMISSIONS ->
+                element.add(TopicPermissionResources.command(element.vhost(), fields.requiredText("user"), fields));
+            case GLOBAL_PARAMETERS -> addGlobalParameter(element, fields);
+            case PARAMETERS -> addParameter(element, fields);
+            case POLICIES -> addPolicy(element, fields, false);
+            case QUEUES -> addQueue(element, fields);
+            case EXCHANGES -> addExchange(element, fields);
+            case BINDINGS -> addBinding(element, fields);
+            case RINGS -> addRing(element, fields);
+        }
+    }
+
+    private static void addVhost(Element element, Fields fields) {
+        Fields metadata = fields.object("metadata");
+        String type = fields.text("default_queue_type", metadata.text("default_queue_type", ""));
+        boolean streams = type.equals("stream") || type.equals("rabbit_stream_queue");
+        element.add(new Command.CreateVhost(
+                fields.requiredText("name"),
+                fields.text("description", metadata.text("description", "")),
+                AccessResources.tags(
+                        (fields.has("tags") ? fields : metadata).node().get("tags")),
+                streams ? "" : AccessResources.queueType(fields)));
+        if (streams) {
+            element.warn(NO_STREAMS + ": its default queue type is classic");
+        }
+        if (metadata.node().path("protected_from_deletion").asBoolean()) {
+            element.warn("protection from deletion is not supported");
+        }
+    }
+
+    private static void addUser(Element element, Fields fields) {
+        String name = fields.requiredText("name");
+        Command user = AccessResources.command(name, fields);
+        if (fields.node().has("limits")) {
+            element.add(user, new Command.SetUserLimits(name, UserLimitResources.limits(fields.object("limits"))));
+        } else {
+            element.add(user);
+        }
+    }
+
+    /** The id of the cluster that wrote the file is no definition: no import takes it, RabbitMQ's neither. */
+    private static void addGlobalParameter(Element element, Fields fields) {
+        String name = fields.requiredText("name");
+        if (!name.startsWith("internal")) {
+            element.add(GlobalParameterResources.command(name, fields.node().path("value")));
+        } else if (!name.equals("internal_cluster_id")) {
+            element.skip("names that begin with 'internal' are reserved");
+        }
+    }
+
+    private static void addParameter(Element element, Fields fields) {
+        String component = fields.requiredText("component");
+        switch (component) {
+            case RuntimeParameters.OPERATOR_POLICY -> addPolicy(element, fields.object("value"), true);
+            case RuntimeParameters.LIMITS ->
+                element.add(RuntimeParameters.command(
+                        component, element.vhost(), fields.requiredText("name"), fields.object("value")));
+            case "shovel" -> element.skip("shovels are not supported");
+            case "federation-upstream", "federation-upstream-set" -> element.skip(NO_FEDERATION);
+            default -> element.skip("parameters of this component are not supported");
+        }
+    }
+
+    private static void addPolicy(Element element, Fields policy, boolean operator) {
+        if (!operator && policy.text("apply-to", "all").equals("streams")) {
+            element.skip(NO_STREAMS);
+            return;
+        }
+        Command.SetPolicy command =
+                PolicyResources.command(element.vhost(), element.fields.requiredText("name"), policy, operator);
+        element.add(command);
+        MissingReplicas.of(command.policy()).ifPresent(element::warn);
+        if (command.policy().definition().keySet().stream().anyMatch(key -> key.startsWith("federation-"))) {
+            element.warn(NO_FEDERATION);
+        }
     }
 
     /** A queue is of the type that the file says; what virtual hosts have for a default is for those who say nothing. */
-    private void addQueue(Fields fields, String element, ImportCommands all, String vhost) {
+    private void addQueue(Element element, Fields fields) {
         String name = fields.requiredText("name");
         FieldTable arguments = fields.table("arguments");
         String type = fields.text("type", "");
         if (type.equals("stream") || "stream".equals(arguments.text(QUEUE_TYPE))) {
-            all.leaveOut(vhost, "queue", name, NO_STREAMS);
+            skipped.add(List.of(element.vhost(), "queue", name));
+            element.skip(NO_STREAMS);
             return;
         }
         if (type.equals("quorum") && arguments.get(QUEUE_TYPE) == null) {
             arguments = arguments.with(QUEUE_TYPE, new LongString(type.getBytes(UTF_8)));
         }
-        all.add(
-                element,
-                new Command.DeclareQueue(
-                        vhost,
-                        name,
-                        fields.truth("durable", true),
-                        false,
-                        fields.truth("auto_delete", false),
-                        arguments,
-                        node.broker().operator()));
+        element.add(new Command.DeclareQueue(
+                element.vhost(),
+                name,
+                fields.truth("durable", true),
+                false,
+                fields.truth("auto_delete", false),
+                arguments,
+                node.broker().operator()));
+        MissingReplicas.of(arguments, nodes).ifPresent(element::warn);
     }
 
-    private void addExchange(Fields fields, String element, ImportCommands all, String vhost) {
+    private void addExchange(Element element, Fields fields) {
         String name = fields.requiredText("name");
         String type = fields.requiredText("type");
-        if (isOfMissingPlugin(vhost, name, type)) {
-            all.leaveOut(vhost, "exchange", name, "no plugin brings exchanges of type " + type);
+        if (isOfMissingPlugin(element.vhost(), name, type)) {
+            skipped.add(List.of(element.vhost(), "exchange", name));
+            element.skip("unsupported exchange type " + type + ": no plugin provides it");
             return;
         }
-        all.add(
-                element,
-                new Command.DeclareExchange(
-                        vhost,
-                        name,
-                        type,
-                        fields.truth("durable", true),
-                        fields.truth("auto_delete", false),
-                        fields.truth("internal", false),
-                        fields.table("arguments"),
-                        node.broker().operator()));
+        element.add(new Command.DeclareExchange(
+                element.vhost(),
+                name,
+                type,
+                fields.truth("durable", true),
+                fields.truth("auto_delete", false),
+                fields.truth("internal", false),
+                fields.table("arguments"),
+                node.broker().operator()));
     }
 
     /** One of RabbitMQ's; or of this node's own, which has exchanges that wait for it. */
@@ -214,31 +303,34 @@ final class DefinitionImport {
                 || (there != null && there.waitsForType() && there.type().equals(type));
     }
 
-    private Command.Bind binding(Fields fields, @Nullable String into) {
+    private void addBinding(Element element, Fields fields) {
         String type = fields.text("destination_type", "queue");
         if (!type.equals("queue") && !type.equals("exchange")) {
             throw HttpError.badRequest("destination_type must be queue or exchange, not '" + type + "'");
         }
-        return new Command.Bind(
-                vhost(fields, into),
-                fields.requiredText("source"),
-                type.equals("queue") ? DestinationKind.QUEUE : DestinationKind.EXCHANGE,
-                fields.requiredText("destination"),
-                fields.text("routing_key", ""),
-                fields.table("arguments"),
-                node.broker().operator());
+        String source = fields.requiredText("source");
+        String destination = fields.requiredText("destination");
+        if (skipped.contains(List.of(element.vhost(), "exchange", source))) {
+            element.skip("its source was skipped");
+        } else if (skipped.contains(List.of(element.vhost(), type, destination))) {
+            element.skip("its destination was skipped");
+        } else {
+            element.add(new Command.Bind(
+                    element.vhost(),
+                    source,
+                    type.equals("queue") ? DestinationKind.QUEUE : DestinationKind.EXCHANGE,
+                    destination,
+                    fields.text("routing_key", ""),
+                    fields.table("arguments"),
+                    node.broker().operator()));
+        }
     }
 
-    private static void addParameter(Fields fields, String element, ImportCommands all, @Nullable String into) {
-        String component = fields.requiredText("component");
-        if (component.equals(RuntimeParameters.LIMITS) || component.equals(RuntimeParameters.OPERATOR_POLICY)) {
-            all.add(
-                    element,
-                    RuntimeParameters.command(
-                            component, vhost(fields, into), fields.requiredText("name"), fields.object("value")));
-        } else {
-            all.ignore(component);
-        }
+    private void addRing(Element element, Fields fields) {
+        String exchange = fields.requiredText("exchange");
+        Command.RingArray array = RingDocuments.array(fields);
+        requireNoOthers(element.vhost(), exchange, array);
+        element.add(new Command.RestoreRing(element.vhost(), exchange, array, OptionalLong.empty()));
     }
 
     /** A ring comes back as it was; what has been bound since would silently lose its binding. */
@@ -255,27 +347,6 @@ final class DefinitionImport {
             if (!wanted.contains(bound)) {
                 throw HttpError.badRequest(bound + " is bound to the exchange now and is not on this ring: unbind it"
                         + " first, or import the ring by itself");
-            }
-        }
-    }
-
-    private interface Reader {
-        void read(Fields fields, String element);
-    }
-
-    /** Reads a section; whatever is wrong with an element is said with its place and its name. */
-    private static void each(Fields document, String section, String naming, Reader reader) {
-        int index = 0;
-        for (Fields fields : document.objects(section)) {
-            String element = section + "[" + index++ + "]";
-            String name = fields.node().path(naming).asText();
-            String named = name.isEmpty() ? element : element + " ('" + name + "')";
-            try {
-                reader.read(fields, named);
-            } catch (HttpError e) {
-                throw HttpError.badRequest(named + ": " + e.reason());
-            } catch (AmqpException e) {
-                throw HttpError.badRequest(named + ": " + e.getMessage());
             }
         }
     }

@@ -2,6 +2,7 @@ package io.jumpmq.management;
 
 import io.jumpmq.broker.catalog.VirtualHost;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** {@code /definitions}: everything but messages, to keep and to bring elsewhere. */
 final class DefinitionResources {
@@ -16,24 +17,32 @@ final class DefinitionResources {
                     call.requireAdministrator();
                     return attached(call, definitions.export());
                 })
-                .postLarge("/definitions", Call::requireAdministrator, call -> {
-                    synchronized (definitions) { // One in memory at a time.
-                        definitions.load(call.json());
-                    }
-                    call.awaitAllIfAsked();
-                    return Answer.done();
-                })
+                .postLarge("/definitions", Call::requireAdministrator, call -> load(call, null))
                 .get("/definitions/{vhost}", call -> {
                     call.requireAdministrator();
                     return attached(call, definitions.export(vhost(call)));
                 })
-                .postLarge("/definitions/{vhost}", Call::requireAdministrator, call -> {
-                    synchronized (definitions) {
-                        definitions.load(call.json(), call.visibleVhost());
-                    }
-                    call.awaitAllIfAsked();
-                    return Answer.done();
-                });
+                .postLarge(
+                        "/definitions/{vhost}",
+                        Call::requireAdministrator,
+                        call -> load(call, call.visibleVhost().name()));
+    }
+
+    /** 204, as in RabbitMQ, means that all of the file is in effect; otherwise, or if it is asked for, the answer is the report. */
+    private Answer load(Call call, @Nullable String into) {
+        ImportReport report = definitions.load(call.body(), into);
+        boolean reports = report.hasRemarks() || call.asks("report");
+        try {
+            call.awaitAllIfAsked();
+        } catch (HttpError late) {
+            if (!reports) {
+                throw late;
+            }
+            Map<String, Object> document = report.document();
+            document.putAll(Map.of("error", late.error(), "reason", late.reason()));
+            return new Answer(late.status(), document, Map.of());
+        }
+        return reports ? Answer.of(report.document()) : Answer.done();
     }
 
     /** One that is not there makes a bad request, as in RabbitMQ: the file is not missing, the question is wrong. */

@@ -1,26 +1,29 @@
 package io.jumpmq.management;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.text.TextFile;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Definitions in RabbitMQ's JSON, with the rings beside them, so that every key goes where it went before. Importing is
- * all or nothing, and without effect where all is as wanted.
+ * Definitions in RabbitMQ's JSON, with the rings beside them, so that every key goes where it went before. An import skips
+ * and reports what is not supported; the rest is all or nothing, and without effect where all is as wanted.
  */
 public final class Definitions {
     public static final String USERS = "users";
     public static final String VHOSTS = "vhosts";
 
     private final DefinitionExport export;
-    private final DefinitionImport importing;
+    private final Node node;
 
     /** The definitions of a node. */
     public Definitions(Node node) {
         this.export = new DefinitionExport(node);
-        this.importing = new DefinitionImport(node);
+        this.node = node;
     }
 
     Map<String, @Nullable Object> export() {
@@ -38,7 +41,7 @@ public final class Definitions {
      */
     public static Set<String> sections(byte[] file) {
         Set<String> sections = new TreeSet<>();
-        read(file).node().properties().forEach(section -> {
+        parse(file).properties().forEach(section -> {
             if (!section.getValue().isEmpty()) {
                 sections.add(section.getKey());
             }
@@ -46,39 +49,45 @@ public final class Definitions {
         return sections;
     }
 
-    private static Fields read(byte[] file) {
+    /**
+     * The document in a file's bytes.
+     *
+     * @throws IllegalArgumentException with line, column and cause when it is not a JSON object
+     */
+    public static JsonNode parse(byte[] file) {
         try {
-            return Json.read(file);
-        } catch (HttpError e) {
-            throw new IllegalArgumentException("the definitions are not a JSON object" + Json.fault(file), e);
+            return Json.object(TextFile.of(file).text());
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IllegalArgumentException("invalid definitions: " + e.getMessage(), e);
         }
     }
 
     /**
-     * Imports definitions from a file's bytes.
+     * Imports definitions from a file's bytes. The log says what was imported and what was skipped.
      *
      * @throws IllegalArgumentException when it is bad; nothing has changed then, and the message names the element
      */
     public void load(byte[] file) {
-        Fields document = read(file);
         try {
-            load(document);
+            new DefinitionImport(node, null).load(new Fields(parse(file)));
         } catch (HttpError e) {
             throw new IllegalArgumentException("definitions: " + e.reason(), e);
         }
     }
 
     /**
-     * Imports all that is in a document.
+     * Imports a request's body. One is in memory at a time.
      *
-     * @throws HttpError when an element is bad, which it names; nothing has changed then
+     * @param into the virtual host that takes everything; null: the whole broker
+     * @throws HttpError when it is bad; nothing has changed then
      */
-    void load(Fields document) {
-        importing.load(document);
-    }
-
-    /** Imports what belongs into one virtual host, whatever virtual host it says. */
-    void load(Fields document, VirtualHost vhost) {
-        importing.load(document, vhost);
+    synchronized ImportReport load(byte[] body, @Nullable String into) {
+        JsonNode document;
+        try {
+            document = parse(body);
+        } catch (IllegalArgumentException e) {
+            throw HttpError.badRequest(String.valueOf(e.getMessage()));
+        }
+        return new DefinitionImport(node, into).load(new Fields(document));
     }
 }

@@ -73,7 +73,7 @@ final class Documents {
         map.put("name", policy.name());
         map.put("pattern", policy.pattern().text());
         map.put("apply-to", policy.target().text());
-        map.put("definition", policy.definition());
+        map.put("definition", PolicyResources.shown(policy.definition()));
         map.put("priority", policy.priority());
         return map;
     }
@@ -84,7 +84,7 @@ final class Documents {
         document.put(
                 "operator_policy",
                 policy.operatorPolicy() == null ? null : policy.operatorPolicy().name());
-        document.put("effective_policy_definition", policy.definition());
+        document.put("effective_policy_definition", PolicyResources.shown(policy.definition()));
     }
 
     static Map<String, @Nullable Object> user(User user) {

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.value.FieldTable;
@@ -78,16 +79,26 @@ final class Json {
         }
     }
 
-    /** Where and why something is no JSON, behind a colon; empty: it is. */
-    static String fault(byte[] body) {
+    /**
+     * Reads a file that must hold one object.
+     *
+     * @throws IllegalArgumentException saying where and why it does not
+     */
+    static JsonNode object(String text) {
         try {
-            MAPPER.readTree(body);
-            return "";
+            JsonNode node = MAPPER.readTree(text);
+            if (!node.isObject()) {
+                throw new IllegalArgumentException(
+                        node.isMissingNode() ? "the file is empty" : "the file is JSON, but not a JSON object");
+            }
+            return node;
         } catch (JsonProcessingException e) {
             JsonLocation at = e.getLocation();
-            return ": line " + at.getLineNr() + ", column " + at.getColumnNr() + ": " + e.getOriginalMessage();
-        } catch (IOException e) {
-            return ": " + e.getMessage();
+            String place = at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr();
+            String cause = e instanceof MismatchedInputException
+                    ? "more text follows the end of the document"
+                    : e.getOriginalMessage();
+            throw new IllegalArgumentException("invalid JSON" + place + ": " + cause, e);
         }
     }
 

@@ -52,8 +52,10 @@ final class ParameterResources {
         fields.require("value");
         boolean isNew = RuntimeParameters.of(vhost).stream()
                 .noneMatch(is(call, "component").and(is(call, "name")));
-        call.carryOut(
-                RuntimeParameters.command(call.at("component"), vhost.name(), call.at("name"), fields.object("value")));
+        Command command =
+                RuntimeParameters.command(call.at("component"), vhost.name(), call.at("name"), fields.object("value"));
+        call.carryOut(command);
+        ReplicationLog.carriedOut(command);
         return Answer.put(isNew);
     }
 

@@ -10,9 +10,13 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** {@code /policies} and {@code /operator-policies}. */
 final class PolicyResources {
+    /** With {@code ha-mode: nodes} a list of node names. A policy holds it as one text, which every release can store and replicate. */
+    private static final String MIRRORS = "ha-params";
+
     private record InVhost(String vhost, Policy policy) {}
 
     void addTo(Routes routes) {
@@ -70,7 +74,9 @@ final class PolicyResources {
     private static Answer put(Call call, boolean operator) {
         VirtualHost vhost = call.visibleVhost();
         boolean isNew = vhost.policy(call.at("name"), operator) == null;
-        call.carryOut(command(vhost.name(), call.at("name"), call.json(), operator));
+        Command command = command(vhost.name(), call.at("name"), call.json(), operator);
+        call.carryOut(command);
+        ReplicationLog.carriedOut(command);
         return Answer.put(isNew);
     }
 
@@ -103,6 +109,16 @@ final class PolicyResources {
         }
     }
 
+    /** A policy's definition as it was given. */
+    static Map<String, Object> shown(Map<String, Object> definition) {
+        if (!"nodes".equals(definition.get("ha-mode")) || !(definition.get(MIRRORS) instanceof String names)) {
+            return definition;
+        }
+        Map<String, Object> shown = new LinkedHashMap<>(definition);
+        shown.put(MIRRORS, names.isEmpty() ? List.of() : List.of(names.split(",", -1)));
+        return shown;
+    }
+
     private static Object value(String key, JsonNode value) {
         if (value.isIntegralNumber() && value.canConvertToLong()) {
             return value.longValue();
@@ -112,6 +128,8 @@ final class PolicyResources {
             return value.doubleValue();
         } else if (value.isBoolean()) {
             return value.booleanValue();
+        } else if (key.equals(MIRRORS) && value.isArray() && value.valueStream().allMatch(JsonNode::isTextual)) {
+            return value.valueStream().map(JsonNode::textValue).collect(Collectors.joining(","));
         }
         throw HttpError.badRequest("Validation failed\n\n" + key + " cannot be " + value + "\n");
     }

@@ -136,7 +136,8 @@ class ReadmeIT {
                 .as(example.command())
                 .isTrue();
         String output = Files.readString(out);
-        assertThat(process.exitValue()).as("%s: %s", example.command(), output).isZero();
+        boolean skipsStreams = example.command().endsWith("import_definitions rabbit.json");
+        assertThat(process.exitValue()).as("%s: %s", example.command(), output).isEqualTo(skipsStreams ? 65 : 0);
         return output.lines().map(String::strip).toList();
     }
 

@@ -179,7 +179,7 @@ class AuditTest {
         assertThat(lastAudited()).contains("because 'maintenance' -> 404");
         api.post("definitions", "{\"vhosts\":[{\"name\":\"w\"}]}").expect(204);
         assertThat(lastAudited()).contains("POST /api/definitions vhosts=… (1) -> 204");
-        assertThat(lines).contains("jumpmq.definitions Definitions are imported: 1 vhosts");
+        assertThat(lines).contains("jumpmq.definitions Definitions: Imported 1 virtual host.");
     }
 
     @Test

@@ -93,10 +93,10 @@ class TextReadingTest {
     }
 
     @Test
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // Two bytes.
     void aShortTypedLineIsReadWithoutWaitingForMore() throws IOException {
         InputStream terminal = new ByteArrayInputStream("x\n".getBytes(UTF_8)) {
             @Override
-            @SuppressWarnings("InputStreamSlowMultibyteRead")
             public synchronized int read() {
                 assertThat(available()).as("bytes typed").isPositive();
                 return super.read();

@@ -1,18 +1,23 @@
 package io.jumpmq.cli.ctl;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.util.RawValue;
 import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.management.Definitions;
+import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** The verbs about definitions. */
 final class DefinitionVerbs {
     private static final ObjectMapper MAPPER = new ObjectMapper();
+    private static final String STARTED = "Successfully started definition import.";
+    private static final int MAX_NAMED = 50;
 
     private DefinitionVerbs() {}
 
@@ -41,23 +46,59 @@ final class DefinitionVerbs {
     }
 
     private static void importDefinitions(CtlCommand ctl, List<String> arguments) {
-        boolean standardInput = arguments.isEmpty() || arguments.get(0).equals("-");
-        JsonNode definitions;
-        try {
-            definitions = MAPPER.readTree(
-                    standardInput ? ctl.console().in().readAllBytes() : Files.readAllBytes(Path.of(arguments.get(0))));
-        } catch (JsonProcessingException e) {
+        String file = arguments.isEmpty() ? "-" : arguments.get(0);
+        RawValue definitions = read(ctl, file);
+        ctl.banner("Importing definitions in JSON from " + (file.equals("-") ? "standard input" : "a file") + " ...");
+        JsonNode report = ctl.client().post(ManagementClient.path("definitions") + "?report=true", definitions);
+        if (report.isMissingNode()) { // RabbitMQ, or an earlier release: it does not say what it skipped.
+            ctl.say(STARTED);
+            return;
+        }
+        ctl.say(ctl.asJson() ? report.toString() : outcome(report));
+        ctl.console().flush();
+        report.path("warnings").forEach(item -> ctl.console().err().println("Warning: " + remark(item)));
+        if (!report.path("skipped").isEmpty()) {
             throw new CtlException(
                     CtlException.DATA,
-                    "Error:\nthe definitions are no JSON: line "
-                            + e.getLocation().getLineNr() + ", column "
-                            + e.getLocation().getColumnNr() + ": " + e.getOriginalMessage());
-        } catch (IOException e) {
-            throw new CtlException(
-                    CtlException.USAGE, "Error:\n" + arguments.get(0) + " cannot be read: " + e.getMessage());
+                    report.path("skipped")
+                            .valueStream()
+                            .map(item -> "  " + remark(item))
+                            .collect(Collectors.joining("\n", "Error:\nThe import is incomplete. Skipped:\n", "")));
         }
-        ctl.banner("Importing definitions in JSON from " + (standardInput ? "standard input" : "a file") + " ...");
-        ctl.client().post(ManagementClient.path("definitions"), definitions);
-        ctl.say("Successfully started definition import. All of it is in effect.");
+    }
+
+    /** Checked here, and sent as it is written. */
+    private static RawValue read(CtlCommand ctl, String file) {
+        try {
+            byte[] content = file.equals("-") ? ctl.console().in().readAllBytes() : Files.readAllBytes(Path.of(file));
+            Definitions.parse(content);
+            return new RawValue(TextFile.of(content).text());
+        } catch (IllegalArgumentException e) {
+            throw new CtlException(CtlException.DATA, "Error:\n" + e.getMessage());
+        } catch (IOException e) {
+            throw new CtlException(CtlException.USAGE, "Error:\n" + file + " cannot be read: " + TextFile.reason(e));
+        }
+    }
+
+    /** The counts; if the file is not wholly in effect, also the names of what was imported. */
+    private static String outcome(JsonNode report) {
+        JsonNode imported = report.path("imported");
+        StringBuilder text = new StringBuilder(report.path("summary").asText());
+        if (!imported.isEmpty()
+                && report.path("skipped").isEmpty()
+                && report.path("warnings").isEmpty()) {
+            return STARTED + " All of it is in effect.\n" + text;
+        }
+        imported.valueStream()
+                .limit(MAX_NAMED)
+                .forEach(item -> text.append("\n  ").append(Rows.cell(item.path("description"))));
+        if (imported.size() > MAX_NAMED) {
+            text.append("\n  and ").append(imported.size() - MAX_NAMED).append(" more (--formatter json lists them)");
+        }
+        return text.toString();
+    }
+
+    private static String remark(JsonNode item) {
+        return Rows.cell(item.path("description")) + ": " + Rows.cell(item.path("reason"));
     }
 }
