@@ -24,19 +24,14 @@ import io.jumpmq.store.DiskStore;
 import io.jumpmq.transport.EventLoops;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,6 +59,7 @@ final class ClusterMembership implements AutoCloseable {
     private final NettyLinks links;
     private final ClusterNode node;
     private final ClusterQueues queues;
+    private final Rediscovery rediscovery;
     private final CompletableFuture<@Nullable Void> begun = new CompletableFuture<>();
     private volatile boolean closed;
 
@@ -106,6 +102,7 @@ final class ClusterMembership implements AutoCloseable {
                         new SecureRandom()),
                 settings.timeouts());
         queues = new ClusterQueues(incarnation, loops.loops(), formats, new DeferredLinks(links, begun));
+        rediscovery = new Rediscovery(settings.discovery(), node);
     }
 
     private @Nullable UUID clusterId() {
@@ -139,23 +136,25 @@ final class ClusterMembership implements AutoCloseable {
             node.share(broker);
             node.watch(connections);
         });
+        ClusterFormation formation = new ClusterFormation(settings, node, report, givenUp);
         DiskRaftStore.Opened opened = store.openRaftStore(new EngineCodec());
+        rediscovery.start();
         if (opened.restored().isPresent()) {
             RunningBroker.onLoop(
                     catalogLoop,
                     () -> node.goOn(opened.store(), opened.restored().get()));
             boolean isKnown = node.cluster() != null;
-            if (!isKnown && !settings.contacts().isEmpty()) {
-                askOneAfterTheOther(node::meet, report);
-            }
             if (isKnown) {
                 tellIfAlone();
+            } else if (!settings.discovery().equals(ListDiscovery.ALONE)) {
+                formation.join(node::meet);
             }
             report.at("waits for other nodes of its cluster");
             release(broker, isKnown ? PATIENCE_MILLIS : Long.MAX_VALUE);
-        } else if (settings.founds() && !othersHaveCluster(report)) {
+        } else if (formation.isToFound()) {
             found(opened.store());
             release(broker, Long.MAX_VALUE);
+            formation.requireWanted();
             if (!broker.catalog().globalParameters().containsKey(Node.CLUSTER_NAME)) {
                 broker.administer(List.of(Node.nameCluster(self.name()))).join();
             }
@@ -164,23 +163,20 @@ final class ClusterMembership implements AutoCloseable {
                 throw new IllegalArgumentException("the other nodes have a cluster already, and this one has data of"
                         + " its own, which it would lose by joining: give it an empty --data-dir");
             }
-            askOneAfterTheOther((host, port) -> node.join(host, port, opened.store()), report);
+            formation.join((host, port) -> node.join(host, port, opened.store()));
             report.at("follows the cluster's log");
             release(broker, Long.MAX_VALUE);
         }
+        formation.requireWanted();
     }
 
     /** Whoever has forgotten --join once would believe that the node is where it says now. */
     private void tellIfAlone() {
-        if (!settings.founds()
-                && !settings.contacts().isEmpty()
-                && node.members().size() == 1) {
+        if (!settings.discovery().mayFound() && node.members().size() == 1) {
             LOG.warn(
                     "This node is a cluster of its own, and stays so: {} is not asked to let it in. 'jumpmq cluster join HOST:PORT --discard'"
                             + " gives up what it has and joins another cluster",
-                    settings.contacts().stream()
-                            .map(contact -> contact.getHostString() + ":" + contact.getPort())
-                            .collect(Collectors.joining(", ")));
+                    settings.discovery());
         }
     }
 
@@ -225,76 +221,6 @@ final class ClusterMembership implements AutoCloseable {
         });
     }
 
-    /**
-     * The node that is to found the cluster may have lost its disk. Silence proves nothing, so this asks until one node has a cluster, or
-     * a majority of all, this one included, has none.
-     */
-    private boolean othersHaveCluster(StartReport report) throws IOException {
-        while (true) {
-            List<String> silent = new ArrayList<>();
-            for (InetSocketAddress contact : settings.contacts()) {
-                requireWanted();
-                try {
-                    if (node.hasCluster(contact.getHostString(), contact.getPort())
-                            .join()) {
-                        return true;
-                    }
-                } catch (CompletionException e) {
-                    silent.add(contact.getHostString() + ":" + contact.getPort() + ": " + reason(e));
-                }
-            }
-            if (2 * silent.size() <= settings.contacts().size()) {
-                return false;
-            }
-            report.at(
-                    "waits for a majority of the nodes before it founds a cluster (" + String.join("; ", silent) + ")");
-            pause();
-        }
-    }
-
-    private interface Question {
-        CompletableFuture<?> ask(String host, int port);
-    }
-
-    /** Asks the nodes that it was told of, until one lets it in. */
-    private void askOneAfterTheOther(Question question, StartReport report) throws IOException {
-        String answer = "no answer yet";
-        for (int attempt = 0; ; attempt++) {
-            InetSocketAddress contact =
-                    settings.contacts().get(attempt % settings.contacts().size());
-            String where = contact.getHostString() + ":" + contact.getPort();
-            report.at("asks " + where + " to be let into its cluster (" + answer + ")");
-            try {
-                CompletableFuture.anyOf(question.ask(contact.getHostString(), contact.getPort()), givenUp)
-                        .join();
-                requireWanted();
-                return;
-            } catch (CompletionException e) {
-                answer = reason(e);
-            }
-            pause();
-        }
-    }
-
-    private void requireWanted() throws IOException {
-        if (givenUp.isDone()) {
-            throw new IOException("the node is stopped before it has started");
-        }
-    }
-
-    /** What a future was completed with. */
-    private static String reason(Exception failure) {
-        return String.valueOf(
-                Objects.requireNonNullElse(failure.getCause(), failure).getMessage());
-    }
-
-    private void pause() throws IOException {
-        givenUp.copy()
-                .completeOnTimeout(null, PAUSE_MILLIS, TimeUnit.MILLISECONDS)
-                .join();
-        requireWanted();
-    }
-
     /** Has what earlier lives of the node left go. It is in the log like all else, so that the node has caught up when it is done. */
     @SuppressWarnings("FutureReturnValueIgnored") // Whoever waits hears of it.
     private void release(Broker broker, long patienceMillis) throws IOException {
@@ -310,9 +236,8 @@ final class ClusterMembership implements AutoCloseable {
                     return;
                 }
             }
-            requireWanted();
         } catch (ExecutionException e) {
-            throw new IOException(reason(e), e);
+            throw new IOException(ClusterFormation.reason(e), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("the start was interrupted", e);
@@ -345,6 +270,7 @@ final class ClusterMembership implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        rediscovery.close();
         node.releaseTransientQueues()
                 .completeOnTimeout(null, RELEASE_MILLIS, TimeUnit.MILLISECONDS)
                 .join();

@@ -30,7 +30,7 @@ final class ContactProbe implements LaneHandler {
      * @throws IllegalArgumentException when nobody does, or either end does not trust the other
      */
     static NodeId authenticate(ClusterSettings settings, String name) throws IOException {
-        InetSocketAddress contact = settings.contacts().get(0);
+        InetSocketAddress contact = settings.discovery().lookUp().others().get(0);
         ContactProbe probe = new ContactProbe();
         LocalNode self = new LocalNode(Incarnation.ofNewNode(), name, RunningBroker.version(), () -> null);
         try (EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), probe.peer::completeExceptionally);

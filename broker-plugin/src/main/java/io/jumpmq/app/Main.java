@@ -6,6 +6,7 @@ import io.jumpmq.cli.DemoCommand;
 import io.jumpmq.cli.JumpMqCommand;
 import io.jumpmq.cli.ctl.CtlCommand;
 import io.jumpmq.cli.perf.PerfCommand;
+import java.security.Security;
 import java.util.List;
 
 /** The one entry point of the jar. */
@@ -14,15 +15,26 @@ public final class Main {
 
     /** Runs the command line and exits with its code. */
     public static void main(String[] arguments) {
+        shortenDnsCache();
         ConsoleLog.open();
         Console console = Console.ofProcess();
-        List<Object> commands = List.of(
+        System.exit(run(console, commands(console), arguments));
+    }
+
+    /** Nodes come back at new addresses, and the JVM would remember an old one for 30 s. It reads these once, at its first lookup. */
+    private static void shortenDnsCache() {
+        Security.setProperty("networkaddress.cache.ttl", "1");
+        Security.setProperty("networkaddress.cache.negative.ttl", "1");
+    }
+
+    /** The commands that {@link JumpMqCommand} does not add itself. */
+    static List<Object> commands(Console console) {
+        return List.of(
                 new ServerCommand(),
                 new ConfigCommand(console),
                 new PerfCommand(console),
                 new CtlCommand(console),
                 new DemoCommand(console, Main::embedded));
-        System.exit(run(console, commands, arguments));
     }
 
     /** Whatever goes wrong, the process ends: the broker's threads alone would keep it, its ports and its directory. */

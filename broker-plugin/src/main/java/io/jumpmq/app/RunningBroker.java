@@ -304,15 +304,11 @@ final class RunningBroker implements AutoCloseable {
             throw new IllegalArgumentException(settings.dataDirectory
                     + " belongs to a node that has left its cluster, or was forgotten: give it an empty --data-dir");
         }
-        boolean isToJoin = !isMember && !settings.cluster.founds();
+        boolean isToJoin = !isMember && !settings.cluster.discovery().mayFound();
         if (isToJoin && !catalog.vhosts().isEmpty()) {
             throw new IllegalArgumentException(
                     settings.dataDirectory + " has data of its own, which a node that joins a cluster"
                             + " would lose: give it an empty --data-dir");
-        }
-        if (isToJoin && settings.cluster.contacts().isEmpty()) {
-            throw new IllegalArgumentException("cluster_formation.dns.hostname has no addresses, so this new node finds"
-                    + " no cluster: correct the name, or start the node again when it has some");
         }
         return isToJoin;
     }

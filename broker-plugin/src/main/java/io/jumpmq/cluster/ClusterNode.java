@@ -80,6 +80,7 @@ public final class ClusterNode implements Cluster {
     private final ClusterCatalogLog log;
     private final Peers peers;
     private final Introductions introductions;
+    private final AddressBook addresses;
     private final AppliedWaits waits;
     private final Evictions evictions;
     private final long propagationMillis;
@@ -128,6 +129,7 @@ public final class ClusterNode implements Cluster {
         this.log = new ClusterCatalogLog(loop, wiring.incarnation, wiring.recorder);
         this.peers = new Peers(wiring.links, loop, new Incoming());
         this.introductions = new Introductions(wiring.questions, loop, log, this::leadTo);
+        this.addresses = new AddressBook(wiring.self, wiring.questions, () -> log.catalog().cluster());
         this.waits = new AppliedWaits(loop, new Positions());
         this.evictions = new Evictions(loop, log, this::isReachable, timeouts.exclusiveQueueMillis());
         this.propagationMillis = timeouts.propagationMillis();
@@ -144,6 +146,7 @@ public final class ClusterNode implements Cluster {
     public void share(Broker sharing) {
         broker = sharing;
         introductions.recovered();
+        addresses.serve();
     }
 
     /** Keeps these connections and the owners of exclusive queues in step from now on: see {@link LocalOwners}. */
@@ -184,6 +187,11 @@ public final class ClusterNode implements Cluster {
     /** Asks who the others are, for a node that goes on with joining and whose catalog cannot tell yet. */
     public CompletableFuture<?> meet(String host, int port) {
         return introductions.ask(host, port, wiring.self);
+    }
+
+    /** Exchanges addresses with the node at this one, which needs no quorum: see {@link AddressBook}. Any thread. */
+    public void exchangeAddresses(String host, int port) {
+        addresses.exchange(host, port);
     }
 
     private Engine.Parts engineParts(CatalogReplica machine, RaftStore store) {
@@ -249,7 +257,7 @@ public final class ClusterNode implements Cluster {
     /** Where a member is, also before the catalog tells; null: nobody knows. Any thread. */
     public @Nullable Member member(NodeId node) {
         ClusterRecord cluster = log.catalog().cluster();
-        Member member = cluster.member(node);
+        Member member = addresses.member(node);
         return member == null && cluster.member(self) == null ? introductions.member(node) : member;
     }
 

@@ -93,12 +93,7 @@ final class Introductions {
     private NodeId welcome(ByteBuf in) {
         UUID its = new UUID(in.readLong(), in.readLong());
         NodeId founder = Voter.node(EngineCodec.readEndpoint(in));
-        for (int left = EngineCodec.readCount(in); left > 0; left--) {
-            Command member = CommandCodec.decode(ByteBuffer.wrap(EngineCodec.readBytes(in)));
-            if (member instanceof Command.AdmitMember one) {
-                introduced.put(one.member().id(), one.member());
-            }
-        }
+        MemberCodec.read(in).forEach(member -> introduced.put(member.id(), member));
         cluster = its; // Others are known by now: they may be asked for.
         return founder;
     }
@@ -179,12 +174,7 @@ final class Introductions {
                 .writeLong(founded.id().getMostSignificantBits())
                 .writeLong(founded.id().getLeastSignificantBits());
         EngineCodec.write(out, new Voter(founded.founder()));
-        Collection<Member> members = cluster.members();
-        out.writeInt(members.size());
-        for (Member member : members) {
-            byte[] bytes = CommandCodec.encode(new Command.AdmitMember(member, ClusterRecord.CATALOG_VERSION));
-            out.writeInt(bytes.length).writeBytes(bytes);
-        }
+        MemberCodec.write(out, cluster.members());
         return ByteBufUtil.getBytes(out);
     }
 

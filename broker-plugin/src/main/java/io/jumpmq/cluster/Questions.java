@@ -34,7 +34,9 @@ public final class Questions {
         /** The cluster: who wants to be a member, and the like. */
         MEMBERSHIP((byte) 1),
         /** What operators want to know of a node. */
-        OPERATIONS((byte) 2);
+        OPERATIONS((byte) 2),
+        /** Where members listen now. */
+        ADDRESSES((byte) 3);
 
         private final byte code;
 

@@ -16,8 +16,8 @@ public final class ClusterOptions {
             "cluster.host",
             Kind.text("a host's name or address"),
             null,
-            "Under which name other nodes find this machine. Unset, it is the address in cluster.port, or else the"
-                    + " machine's name.");
+            "Under which name other nodes find this machine. Unset, it is the address in cluster.port; or else its address with dns"
+                    + " discovery, its pod's DNS name with k8s, and the machine's name otherwise.");
 
     public static final Option<String> JOIN = new Option<>(
             "cluster.join",
@@ -101,11 +101,53 @@ public final class ClusterOptions {
 
     public static final Option<String> DISCOVERY = new Option<>(
             "cluster_formation.peer_discovery_backend",
-            Kind.discovery(),
+            backend(),
             "classic_config",
-            "How a new node finds the others: by the list cluster_formation.classic_config.nodes.*, or by the addresses that"
-                    + " cluster_formation.dns.hostname has. The first of them founds the cluster, the others join it,"
-                    + " whatever their order of starting. cluster.join comes before both.");
+            "How a new node finds the others. classic_config: by the list cluster_formation.classic_config.nodes.*. dns: by the"
+                    + " addresses of cluster_formation.dns.hostname. k8s: by the DNS names of the pods of its StatefulSet, without the"
+                    + " Kubernetes API. The first of them founds the cluster and the others join it, in whatever order they start."
+                    + " cluster.join overrides this.");
+
+    /** RabbitMQ's words, with or without the prefix of its plugins' names. */
+    private static Kind<String> backend() {
+        Kind<String> word = Kind.choice("classic_config", "dns", "k8s");
+        return new Kind<>(
+                word.allowed(),
+                text -> word.parse(text.equals("kubernetes") ? "k8s" : text.replaceFirst("^rabbit(mq)?_peer_discovery_", "")),
+                text -> text);
+    }
+
+    public static final Option<Integer> EXPECTED_SIZE = new Option<>(
+            "cluster_formation.target_cluster_size_hint",
+            Kind.wholeNumber(0, 1_000),
+            null,
+            "With dns or k8s discovery: how many nodes the first one must see before it founds a cluster. Unset, it founds one when"
+                    + " DNS has not changed for 10 seconds, even if it sees only itself.");
+
+    public static final Option<Integer> K8S_FIRST_ORDINAL = new Option<>(
+            "cluster_formation.k8s.ordinal_start",
+            Kind.wholeNumber(0, 1_000_000),
+            0,
+            "The first ordinal of the StatefulSet. Only the pod that has it founds a cluster.");
+
+    public static final Option<String> K8S_SEED = new Option<>(
+            "cluster_formation.k8s.seed_node",
+            Kind.nodeName(),
+            null,
+            "The node that founds the cluster, as NAME@HOST, in place of the pod with the first ordinal.");
+
+    public static final Option<String> K8S_SUFFIX = new Option<>(
+            "cluster_formation.k8s.hostname_suffix",
+            Kind.text("a domain such as .mq.default.svc.cluster.local"),
+            null,
+            "What follows a pod's name in DNS, if nodename does not include it. Unset, it is K8S_HOSTNAME_SUFFIX, the name of the"
+                    + " service, or the domain of the pod's full host name.");
+
+    public static final Option<String> K8S_SERVICE = new Option<>(
+            "cluster_formation.k8s.service_name",
+            Kind.text("a service's name"),
+            null,
+            "The headless service of the StatefulSet, if there is no suffix. Unset, it is K8S_SERVICE_NAME.");
 
     public static final Option<String> NODES = new Option<>(
             "cluster_formation.classic_config.nodes.*",
@@ -139,7 +181,12 @@ public final class ClusterOptions {
                 AUTHORITIES,
                 DISCOVERY,
                 NODES,
-                DNS_NAME);
+                DNS_NAME,
+                EXPECTED_SIZE,
+                K8S_FIRST_ORDINAL,
+                K8S_SEED,
+                K8S_SUFFIX,
+                K8S_SERVICE);
     }
 
     /** Where the environment has the secret itself: it never stands in a file of settings, nor among a process's arguments. */
@@ -147,4 +194,7 @@ public final class ClusterOptions {
 
     /** What RabbitMQ's nodes have in common, which will do where nothing else is said. */
     public static final String COOKIE_VARIABLE = "RABBITMQ_ERLANG_COOKIE";
+
+    /** That variable, and its name in Bitnami's image. */
+    public static final List<String> COOKIE_VARIABLES = List.of(COOKIE_VARIABLE, "RABBITMQ_ERL_COOKIE");
 }

@@ -102,6 +102,8 @@ class ClusterFormationIT {
                             "--set",
                             "cluster_formation.peer_discovery_backend=dns",
                             "--set",
+                            "cluster_formation.target_cluster_size_hint=3",
+                            "--set",
                             "cluster_formation.dns.hostname=nodes.test"));
         }
         nodes.forEach(NodeProcess::awaitReady);

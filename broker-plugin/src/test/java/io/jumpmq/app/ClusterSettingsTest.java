@@ -54,8 +54,8 @@ class ClusterSettingsTest {
     void theFirstNodeAsksNobodyAndMakesTheSecret() throws Exception {
         Path file = directory.resolve("secret");
         ClusterSettings first = Objects.requireNonNull(wanted(Map.of(), "cluster.secret_file = " + file));
-        assertThat(first.contacts()).isEmpty();
-        assertThat(first.founds()).isTrue();
+        assertThat(first.discovery().lookUp().others()).isEmpty();
+        assertThat(first.discovery().lookUp().isFirst()).isTrue();
         assertThat(first.listen().getPort()).isEqualTo(25_672);
         assertThat(first.host()).isEqualTo("here");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
@@ -97,10 +97,10 @@ class ClusterSettingsTest {
     @Test
     void whoIsToBeJoinedIsAskedAtItsPortOrAtOurs() {
         ClusterSettings joining = cluster("cluster.port = 127.0.0.1:7001", "cluster.join = a:7002, b,[::1]:7003");
-        assertThat(joining.contacts())
+        assertThat(joining.discovery().lookUp().others())
                 .extracting(contact -> contact.getHostString() + " " + contact.getPort())
                 .containsExactly("a 7002", "b 7001", "::1 7003");
-        assertThat(joining.founds()).isFalse();
+        assertThat(joining.discovery().lookUp().isFirst()).isFalse();
         assertThat(joining.host()).as("where it listens").isEqualTo("127.0.0.1");
         refused(SECRET, "cluster.join = a:b").hasMessageContaining("cluster.join = a:b: it must be HOST:PORT");
     }
@@ -114,26 +114,26 @@ class ClusterSettingsTest {
             "cluster_formation.classic_config.nodes.3 = n3@there:7003"
         };
         ClusterSettings first = cluster(list);
-        assertThat(first.founds()).isTrue();
-        assertThat(first.contacts())
+        assertThat(first.discovery().lookUp().isFirst()).isTrue();
+        assertThat(first.discovery().lookUp().others())
                 .extracting(contact -> contact.getHostString() + " " + contact.getPort())
                 .containsExactly("there 25672", "there 7003");
         list[2] = "cluster_formation.classic_config.nodes.2 = n0@there";
         refused(SECRET, list).hasMessageContaining("this node is n1@here, which is not among");
         list[1] = "cluster_formation.classic_config.nodes.1 = n1@here:25672";
-        assertThat(cluster(list).founds()).isFalse();
+        assertThat(cluster(list).discovery().lookUp().isFirst()).isFalse();
     }
 
     @Test
     void ofANamesAddressesTheLowestFounds() {
         ClusterSettings only =
                 cluster("cluster_formation.peer_discovery_backend = dns", "cluster_formation.dns.hostname = 127.0.0.1");
-        assertThat(only.founds()).isTrue();
-        assertThat(only.contacts()).isEmpty();
+        assertThat(only.discovery().lookUp().isFirst()).isTrue();
+        assertThat(only.discovery().lookUp().others()).isEmpty();
         ClusterSettings later =
-                cluster("cluster_formation.peer_discovery_backend = dns", "cluster_formation.dns.hostname = 192.0.2.1");
-        assertThat(later.founds()).isFalse();
-        assertThat(later.contacts()).hasSize(1);
+                cluster("cluster_formation.peer_discovery_backend = dns", "cluster_formation.dns.hostname = 127.0.0.9");
+        assertThat(later.discovery().lookUp().isFirst()).isFalse();
+        assertThat(later.discovery().lookUp().others()).hasSize(1);
     }
 
     @Test

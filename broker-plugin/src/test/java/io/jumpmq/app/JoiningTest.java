@@ -151,11 +151,10 @@ class JoiningTest {
     }
 
     @Test
-    void onlyANewNodeNeedsTheNameOfItsCluster() throws IOException {
+    void aMemberStartsWithoutTheNameOfItsCluster() throws IOException {
         // No resolver is asked for a malformed address.
         Map<String, String> unknown = Map.of(
                 "cluster_formation.peer_discovery_backend", "dns", "cluster_formation.dns.hostname", "[unknown]");
-        assertThatThrownBy(() -> start("a", unknown).close()).hasMessageContaining("has no addresses");
         founder("a").close();
         start("a", unknown).close();
     }
