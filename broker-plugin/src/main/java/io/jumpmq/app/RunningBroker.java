@@ -20,6 +20,7 @@ import io.jumpmq.management.AlarmLog;
 import io.jumpmq.management.Availability;
 import io.jumpmq.management.Definitions;
 import io.jumpmq.management.Node;
+import io.jumpmq.management.ReplicationLog;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.session.Connections;
@@ -88,6 +89,7 @@ final class RunningBroker implements AutoCloseable {
         this.plugins = plugins;
         this.node = node;
         this.alarms = new AlarmLog(node);
+        node.broker().listen(new ReplicationLog(node));
         this.pluginsDirectory = settings.pluginsDirectory;
         this.authenticator = settings.authenticator(node.broker(), guard);
         this.server = new AmqpServer(
