@@ -105,10 +105,12 @@ final class ClusterFormation {
                             : "waits for the node with the lowest address of " + discovery + " to found a cluster");
         } else if (discovery.isDynamic() && seen < settings.expectedSize().orElse(1)) {
             return Optional.of("sees " + seen + " of " + settings.expectedSize().orElse(1) + " nodes ("
-                    + ClusterOptions.EXPECTED_SIZE.key() + ") in " + discovery + ", and founds a cluster once it sees all"
+                    + ClusterOptions.EXPECTED_SIZE.key() + ") in " + discovery
+                    + ", and founds a cluster once it sees all"
                     + " (Kubernetes needs podManagementPolicy: Parallel and publishNotReadyAddresses: true)");
         } else if (seeds.others().size() - silent.size() < seeds.answersNeeded()) {
-            return Optional.of("waits for other nodes to answer before it founds a cluster (" + String.join("; ", silent) + ")");
+            return Optional.of(
+                    "waits for other nodes to answer before it founds a cluster (" + String.join("; ", silent) + ")");
         } else if (discovery.isDynamic() && settings.expectedSize().isEmpty() && unchangedMillis < SETTLE_MILLIS) {
             return Optional.of("waits " + SETTLE_MILLIS / 1_000 + " s for more nodes to appear in " + discovery
                     + " before it founds a cluster, because " + ClusterOptions.EXPECTED_SIZE.key() + " is not set");
@@ -121,7 +123,9 @@ final class ClusterFormation {
     }
 
     private void warnIfUnsure(Discovery.Seeds seeds) {
-        if (settings.discovery().isDynamic() && settings.expectedSize().isEmpty() && seeds.others().isEmpty()) {
+        if (settings.discovery().isDynamic()
+                && settings.expectedSize().isEmpty()
+                && seeds.others().isEmpty()) {
             LOG.warn(
                     "Founding a cluster although {} lists no other node. If others exist, they will form a separate cluster: set {} to"
                             + " the number of nodes to rule that out",

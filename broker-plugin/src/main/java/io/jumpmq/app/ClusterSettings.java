@@ -98,7 +98,10 @@ record ClusterSettings(
         return new ClusterSettings(
                 listen,
                 settings.find(ClusterOptions.HOST)
-                        .or(() -> listen.getAddress() != null && listen.getAddress().isAnyLocalAddress() ? discovery.ownHost() : Optional.of(bound))
+                        .or(() -> listen.getAddress() != null
+                                        && listen.getAddress().isAnyLocalAddress()
+                                ? discovery.ownHost()
+                                : Optional.of(bound))
                         .orElseGet(() -> hostOf(nodeName)),
                 secret,
                 tls,
@@ -140,7 +143,8 @@ record ClusterSettings(
         return new IllegalArgumentException(
                 "a node of a cluster has to prove that it belongs there: say --cluster-secret-file"
                         + " FILE, with the same secret on all nodes (the first one makes it), or set cluster.ssl_options.certfile,"
-                        + " .keyfile and .cacertfile; or take out " + String.join(", ", keys) + " for a node on its own");
+                        + " .keyfile and .cacertfile; or take out " + String.join(", ", keys)
+                        + " for a node on its own");
     }
 
     private static Discovery discovery(
@@ -152,7 +156,9 @@ record ClusterSettings(
         int port = listen.getPort();
         if (settings.isSet(ClusterOptions.JOIN)) {
             return ListDiscovery.joining(
-                    ClusterOptions.JOIN.key(), List.of(settings.get(ClusterOptions.JOIN).split(",", -1)), port);
+                    ClusterOptions.JOIN.key(),
+                    List.of(settings.get(ClusterOptions.JOIN).split(",", -1)),
+                    port);
         }
         return switch (settings.get(ClusterOptions.DISCOVERY)) {
             case "k8s" -> StatefulSetDiscovery.of(settings, environment, nodeName, port, resolver);
@@ -162,7 +168,8 @@ record ClusterSettings(
                         : ListDiscovery.ALONE;
             default ->
                 settings.isSet(ClusterOptions.NODES)
-                        ? ListDiscovery.among(settings.members(ClusterOptions.NODES).values(), nodeName, port)
+                        ? ListDiscovery.among(
+                                settings.members(ClusterOptions.NODES).values(), nodeName, port)
                         : ListDiscovery.ALONE;
         };
     }

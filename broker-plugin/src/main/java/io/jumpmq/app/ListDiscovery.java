@@ -28,8 +28,9 @@ record ListDiscovery(List<InetSocketAddress> others, boolean mayFound) implement
         String self = nodes.stream()
                 .filter(node -> node.equals(nodeName) || node.startsWith(nodeName + ":"))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("this node is " + nodeName + ", which is not among " + key
-                        + ": " + String.join(", ", nodes) + ". Set nodename to one of these, or add the node there"));
+                .orElseThrow(() ->
+                        new IllegalArgumentException("this node is " + nodeName + ", which is not among " + key + ": "
+                                + String.join(", ", nodes) + ". Set nodename to one of these, or add the node there"));
         return new ListDiscovery(
                 nodes.stream()
                         .filter(node -> !node.equals(self))

@@ -40,7 +40,10 @@ final class Rediscovery implements AutoCloseable {
         List<MemberState> members = node.members();
         boolean isDue = rounds++ % QUIET_ROUNDS == 0 || members.size() == 1;
         if (!members.stream().allMatch(MemberState::isReachable) || (discovery.isDynamic() && isDue)) {
-            discovery.lookUp().others().forEach(other -> node.exchangeAddresses(other.getHostString(), other.getPort()));
+            discovery
+                    .lookUp()
+                    .others()
+                    .forEach(other -> node.exchangeAddresses(other.getHostString(), other.getPort()));
         }
     }
 

@@ -41,7 +41,10 @@ record SecretSource(Settings settings, Map<String, String> environment) {
         String text = environment.get(ClusterOptions.SECRET_VARIABLE);
         if (text == null) {
             Path file = Path.of(settings.get(ClusterOptions.SECRET_FILE));
-            return new SecretFile(file).read(Files.notExists(file) && discovery != null && discovery.lookUp().isFirst());
+            return new SecretFile(file)
+                    .read(Files.notExists(file)
+                            && discovery != null
+                            && discovery.lookUp().isFirst());
         } else if (settings.isSet(ClusterOptions.SECRET_FILE)) {
             throw new IllegalArgumentException(
                     "both " + ClusterOptions.SECRET_VARIABLE + " and cluster.secret_file are set: only one can hold");

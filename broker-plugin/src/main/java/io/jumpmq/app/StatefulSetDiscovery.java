@@ -49,7 +49,9 @@ record StatefulSetDiscovery(String self, List<String> others, boolean mayFound, 
         if (pod.isPresent()) {
             String prefix = pod.get().group(1);
             String name = prefix + pod.get().group(2);
-            suffix = pod.get().group(3).isEmpty() ? suffix(settings, environment, name, resolver) : pod.get().group(3);
+            suffix = pod.get().group(3).isEmpty()
+                    ? suffix(settings, environment, name, resolver)
+                    : pod.get().group(3);
             self = name + suffix;
             for (int i = 0; i < ClusterRecord.MAX_MEMBERS; i++) {
                 hosts.add(prefix + (settings.get(ClusterOptions.K8S_FIRST_ORDINAL) + i) + suffix);
@@ -59,7 +61,8 @@ record StatefulSetDiscovery(String self, List<String> others, boolean mayFound, 
             String seed = NodeName.host(seedNode.get());
             hosts.add(0, seed.contains(".") ? seed : seed + suffix);
         } else if (hosts.isEmpty()) {
-            throw new IllegalArgumentException(ClusterOptions.DISCOVERY.key() + " = k8s needs a pod of a StatefulSet, but this"
+            throw new IllegalArgumentException(ClusterOptions.DISCOVERY.key()
+                    + " = k8s needs a pod of a StatefulSet, but this"
                     + " node's host name '" + nodeHost + "' does not end in an ordinal such as -0: set nodename ="
                     + " NAME@POD.SERVICE, or " + ClusterOptions.K8S_SEED.key());
         }

@@ -129,7 +129,8 @@ public final class ClusterNode implements Cluster {
         this.log = new ClusterCatalogLog(loop, wiring.incarnation, wiring.recorder);
         this.peers = new Peers(wiring.links, loop, new Incoming());
         this.introductions = new Introductions(wiring.questions, loop, log, this::leadTo);
-        this.addresses = new AddressBook(wiring.self, wiring.questions, () -> log.catalog().cluster());
+        this.addresses = new AddressBook(
+                wiring.self, wiring.questions, () -> log.catalog().cluster());
         this.waits = new AppliedWaits(loop, new Positions());
         this.evictions = new Evictions(loop, log, this::isReachable, timeouts.exclusiveQueueMillis());
         this.propagationMillis = timeouts.propagationMillis();

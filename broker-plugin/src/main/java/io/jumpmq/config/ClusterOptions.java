@@ -113,7 +113,8 @@ public final class ClusterOptions {
         Kind<String> word = Kind.choice("classic_config", "dns", "k8s");
         return new Kind<>(
                 word.allowed(),
-                text -> word.parse(text.equals("kubernetes") ? "k8s" : text.replaceFirst("^rabbit(mq)?_peer_discovery_", "")),
+                text -> word.parse(
+                        text.equals("kubernetes") ? "k8s" : text.replaceFirst("^rabbit(mq)?_peer_discovery_", "")),
                 text -> text);
     }
 

@@ -55,7 +55,9 @@ class DiscoveryTest {
     @ParameterizedTest
     @ValueSource(strings = {"k8s", "kubernetes", "rabbit_peer_discovery_k8s"})
     void aPodFindsThePodsThatExistByOrdinal(String backend) {
-        hosts.set("mq-server-0.mq-nodes.shop", 10).set("mq-server-1.mq-nodes.shop", 11).set("mq-server-3.mq-nodes.shop", 13);
+        hosts.set("mq-server-0.mq-nodes.shop", 10)
+                .set("mq-server-1.mq-nodes.shop", 11)
+                .set("mq-server-3.mq-nodes.shop", 13);
         ClusterSettings pod = node(
                 "rabbit@mq-server-1.mq-nodes.shop",
                 "cluster_formation.peer_discovery_backend = " + backend,
@@ -134,8 +136,10 @@ class DiscoveryTest {
         assertThat(NodeName.listed(settings(list), "control1.example")).contains("rabbit@control1");
         assertThat(NodeName.listed(settings(list), "control2")).contains("rabbit@control2.example");
         assertThat(NodeName.listed(settings(list), "control3")).isEmpty();
-        assertThat(NodeName.listed(settings(list[0], "nodename = mine"), "control1")).isEmpty();
-        assertThat(NodeName.listed(settings(list[0], LISTED + "1 = hare@control1"), "control1")).isEmpty();
+        assertThat(NodeName.listed(settings(list[0], "nodename = mine"), "control1"))
+                .isEmpty();
+        assertThat(NodeName.listed(settings(list[0], LISTED + "1 = hare@control1"), "control1"))
+                .isEmpty();
     }
 
     @Test
@@ -143,8 +147,10 @@ class DiscoveryTest {
         Files.writeString(home.resolve(".erlang.cookie"), "TWENTYLETTERSOFACOOK");
         environment.remove(ClusterOptions.SECRET_VARIABLE);
         environment.put("HOME", home.toString());
-        assertThat(node("rabbit@one", LISTED + "0 = rabbit@one").secret().length()).isEqualTo(20);
+        assertThat(node("rabbit@one", LISTED + "0 = rabbit@one").secret().length())
+                .isEqualTo(20);
         assertThat(node("rabbit@one")).as("a cookie alone forms no cluster").isNull();
-        assertThatThrownBy(() -> node("rabbit@one", "cluster.join = other")).hasMessageContaining("--cluster-secret-file");
+        assertThatThrownBy(() -> node("rabbit@one", "cluster.join = other"))
+                .hasMessageContaining("--cluster-secret-file");
     }
 }

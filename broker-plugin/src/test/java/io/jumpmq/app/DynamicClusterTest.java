@@ -10,7 +10,6 @@ import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Settings;
 import io.jumpmq.store.DiskStore;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,16 +99,18 @@ class DynamicClusterTest {
 
     private static String run(Future<JumpMq> node, String command) throws Exception {
         await().atMost(TIMEOUT).until(node::isDone);
-        CommandLineRun run = CommandLineRun.of((command + " --uri http://127.0.0.1:" + node.get().managementPort()).split(" ", -1));
+        CommandLineRun run = CommandLineRun.of(
+                (command + " --uri http://127.0.0.1:" + node.get().managementPort()).split(" ", -1));
         assertThat(run.code()).as(run.toString()).isZero();
         return run.out();
     }
 
     private static void awaitThreeVoters(List<Future<JumpMq>> nodes, String addresses) {
         for (Future<JumpMq> node : nodes) {
-            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(run(node, "cluster status"))
-                    .contains("changes can be agreed on")
-                    .containsPattern("(?s)((leader|follower) +up +\\d+ +" + addresses + ":.*){3}"));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(run(node, "cluster status"))
+                            .contains("changes can be agreed on")
+                            .containsPattern("(?s)((leader|follower) +up +\\d+ +" + addresses + ":.*){3}"));
         }
     }
 

@@ -10,6 +10,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.cluster.link.FaultProxy;
 import jakarta.jms.JMSException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,16 +38,25 @@ class EvictedClientsTest {
         Path secret = Files.writeString(folder.resolve("secret"), "known to all of these nodes");
         for (int number = 1; number <= 3; number++) {
             int port = Ports.free();
-            proxies.add(new FaultProxy(new InetSocketAddress("127.0.0.2", port), new InetSocketAddress("127.0.0.1", port), 1));
+            proxies.add(new FaultProxy(
+                    new InetSocketAddress("127.0.0.2", port),
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
+                    1));
             Map<String, String> settings = Map.of(
-                    "cluster.port", "127.0.0.1:" + port,
-                    "cluster.host", "127.0.0.2",
-                    "cluster.secret_file", secret.toString(),
-                    "cluster.exclusive_queue_timeout", "500");
-            String contact = number == 1 ? null : "127.0.0.1:" + proxies.get(0).address().getPort();
+                    "cluster.port",
+                    "127.0.0.1:" + port,
+                    "cluster.host",
+                    "127.0.0.2",
+                    "cluster.secret_file",
+                    secret.toString(),
+                    "cluster.exclusive_queue_timeout",
+                    "500");
+            String contact =
+                    number == 1 ? null : "127.0.0.1:" + proxies.get(0).address().getPort();
             nodes.add(EmbeddedCluster.startNode(number, folder, settings, contact));
         }
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(run("cluster status")).doesNotContain("learner"));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(run("cluster status")).doesNotContain("learner"));
     }
 
     @AfterEach
@@ -56,13 +66,16 @@ class EvictedClientsTest {
     }
 
     private String run(String command) {
-        CommandLineRun run = CommandLineRun.of((command + " --uri http://127.0.0.1:" + nodes.get(0).managementPort()).split(" ", -1));
+        CommandLineRun run = CommandLineRun.of(
+                (command + " --uri http://127.0.0.1:" + nodes.get(0).managementPort()).split(" ", -1));
         assertThat(run.code()).as(run.toString()).isZero();
         return run.out();
     }
 
     private void awaitQueues(int count) {
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(run("ctl list_queues --silent name").lines()).hasSize(count));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() ->
+                        assertThat(run("ctl list_queues --silent name").lines()).hasSize(count));
     }
 
     @Test
@@ -76,8 +89,8 @@ class EvictedClientsTest {
         AtomicBoolean cancelled = new AtomicBoolean();
         channel.basicConsume(channel.queueDeclare().getQueue(), (tag, message) -> {}, tag -> cancelled.set(true));
         try (Connection other = factory.newConnection();
-                jakarta.jms.Connection jms =
-                        new JmsConnectionFactory("amqp://127.0.0.1:" + third.port()).createConnection("guest", "guest")) {
+                jakarta.jms.Connection jms = new JmsConnectionFactory("amqp://127.0.0.1:" + third.port())
+                        .createConnection("guest", "guest")) {
             other.createChannel().queueDeclare("shared", false, false, false, Map.of());
             CompletableFuture<JMSException> jmsFailure = new CompletableFuture<>();
             jms.setExceptionListener(jmsFailure::complete);
@@ -91,12 +104,16 @@ class EvictedClientsTest {
             proxies.forEach(FaultProxy::mend);
 
             await().atMost(TIMEOUT).until(() -> !owner.isOpen() && jmsFailure.isDone());
-            AMQP.Connection.Close close = (AMQP.Connection.Close) owner.getCloseReason().getReason();
+            AMQP.Connection.Close close =
+                    (AMQP.Connection.Close) owner.getCloseReason().getReason();
             assertThat(close.getReplyCode()).isEqualTo(320);
             assertThat(close.getReplyText()).contains("exclusive queues");
-            assertThat(cancelled).as("a cancel would end the consumer before recovery begins").isFalse();
+            assertThat(cancelled)
+                    .as("a cancel would end the consumer before recovery begins")
+                    .isFalse();
             assertThat(jmsFailure.get()).hasMessageContaining("amqp:connection:forced");
-            assertThat(other.createChannel().queueDeclarePassive("shared").getQueue()).isEqualTo("shared");
+            assertThat(other.createChannel().queueDeclarePassive("shared").getQueue())
+                    .isEqualTo("shared");
         }
         third.close();
         awaitQueues(0);

@@ -3,12 +3,15 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
@@ -189,6 +192,49 @@ class AbsentNodeTest {
         assertThat(queues(first)).contains("exclusive");
         cluster.run(10_000);
         assertThat(queues(first)).doesNotContain("exclusive");
+    }
+
+    /** A second timer on the leader, for which the third node is unreachable. It counts only when the returned action runs. */
+    private Runnable timerOnLeader(long timeoutMillis) {
+        ClusteredNode leader = Objects.requireNonNull(cluster.leader());
+        Loop loop = leader.broker().broker().catalogLoop();
+        Evictions evictions = new Evictions(
+                loop, (ClusterCatalogLog) leader.cluster().log(), node -> !node.equals(third.id()), timeoutMillis);
+        return () -> {
+            leader.broker().execute(loop, () -> loop.run(evictions::update));
+            cluster.run(1_000);
+        };
+    }
+
+    @Test
+    void aStallOfTheLeaderDoesNotCount() {
+        Runnable tick = timerOnLeader(3_000);
+        tick.run();
+        cluster.run(30_000);
+        tick.run();
+        assertThat(queues(first)).contains("exclusive");
+        tick.run();
+        tick.run();
+        assertThat(queues(first)).doesNotContain("exclusive");
+    }
+
+    @Test
+    void aTimeoutOfZeroNeverEvicts() {
+        Runnable tick = timerOnLeader(0);
+        tick.run();
+        tick.run();
+        assertThat(queues(first)).contains("exclusive");
+    }
+
+    @Test
+    void noNewCommandIsProposedWhileAMemberIsTooOldForIt() {
+        cluster.nodes()
+                .forEach(
+                        node -> catalog(node).apply(new Change.CatalogVersionRaised(ClusterRecord.NODE_LIFECYCLE - 1)));
+        await(third.cluster().releaseTransientQueues());
+        third.crash();
+        cluster.run(30_000);
+        assertThat(queues(first)).containsExactly("durable", "exclusive", "transient");
     }
 
     @Test
