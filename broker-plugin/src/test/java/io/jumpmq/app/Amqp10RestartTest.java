@@ -114,7 +114,7 @@ class Amqp10RestartTest {
     }
 
     @Test
-    void whatDoesNotSayWhetherItIsDurableIs() throws Exception {
+    void aMessageWithoutTheDurableFieldIsKeptAndDeliveredAsNotDurable() throws Exception {
         try (JumpMq broker = start()) {
             declare(broker, "q");
             connected(broker, connection -> {
@@ -134,7 +134,7 @@ class Amqp10RestartTest {
                     Delivery delivery = receiver.receive(PATIENCE_SECONDS, TimeUnit.SECONDS);
                     assertThat(delivery).as(body).isNotNull();
                     assertThat(delivery.message().body()).isEqualTo(body);
-                    assertThat(delivery.message().durable()).isTrue();
+                    assertThat(delivery.message().durable()).isEqualTo(body.equals("durable"));
                 }
             });
         }

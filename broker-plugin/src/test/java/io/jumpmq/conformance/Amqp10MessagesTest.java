@@ -181,7 +181,7 @@ class Amqp10MessagesTest {
         assertThat(seen.poll(Amqp10Client.PATIENCE_SECONDS, TimeUnit.SECONDS))
                 .containsEntry("x-opt-tried", "once")
                 .containsEntry("x-acquired-count", 1L)
-                .containsEntry("x-delivery-count", 0L);
+                .containsEntry("x-delivery-count", 1L);
         assertThat(broker.next(dead).getProps().getHeaders())
                 .extractingByKey("x-opt-tried")
                 .hasToString("twice");

@@ -12,7 +12,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,23 +22,13 @@ public final class Amqp10Format implements MessageFormat {
     /** The only one. */
     public static final Amqp10Format INSTANCE = new Amqp10Format();
 
-    /** Annotations that tell clients where a message was published to. */
-    static final String EXCHANGE = "x-exchange";
-
-    static final String ROUTING_KEY = "x-routing-key";
-
-    /** Annotations, and headers in AMQP 0-9-1, by which a quorum queue tells how often a message came back, and failed. */
-    static final String ACQUIRED_COUNT = "x-acquired-count";
-
-    static final String DELIVERY_COUNT = "x-delivery-count";
-
-    private static final Set<String> ADDED = Set.of(EXCHANGE, ROUTING_KEY, ACQUIRED_COUNT, DELIVERY_COUNT);
-
     /** What the sections header and message-annotations take beside names and values, at most. In bytes. */
     private static final int FRAME = 128;
 
-    /** No kind of body. */
+    /** No kind of body, or no position. */
     private static final int NONE = -1;
+
+    private static final byte[] NOTHING = {};
 
     private Amqp10Format() {}
 
@@ -89,8 +78,16 @@ public final class Amqp10Format implements MessageFormat {
             sections.skip(); // They are for the next hop, which is here.
         }
         int kept = sections.start();
+        int annotationsMap = NONE;
         if (sections.is(Sections.MESSAGE_ANNOTATIONS)) {
+            annotationsMap = sections.in().readerIndex();
             sections.checkMap();
+        }
+        byte[] rewritten = NOTHING;
+        if (durable == null) {
+            kept = sections.start();
+            rewritten = BrokerAnnotations.durableOmitted(
+                    annotationsMap == NONE ? null : encoded.slice(annotationsMap, kept - annotationsMap));
         }
         PropertiesSection properties = PropertiesSection.NONE;
         if (sections.is(Sections.PROPERTIES)) {
@@ -101,9 +98,10 @@ public final class Amqp10Format implements MessageFormat {
             sections.checkMap();
         }
         int body = sections.start();
-        boolean persistent = !Boolean.FALSE.equals(durable); // As with RabbitMQ; the protocol's own default is false.
-        ByteBuf header = Amqp10Header.begin(persistent, priority, timeToLive, sections.body(), body - kept);
-        header.writeBytes(encoded, kept, body - kept);
+        boolean persistent = !Boolean.FALSE.equals(durable); // Only an explicit false gives up surviving a restart.
+        ByteBuf header =
+                Amqp10Header.begin(persistent, priority, timeToLive, sections.body(), rewritten.length + body - kept);
+        header.writeBytes(rewritten).writeBytes(encoded, kept, body - kept);
         byte[] userId = properties.userId();
         return new Published(
                 new Amqp10Header(header.array()),
@@ -133,8 +131,15 @@ public final class Amqp10Format implements MessageFormat {
     static byte[] encodeBeforeBody(Message message, Delivery delivery, boolean counts) {
         MapSection annotations = new MapSection();
         if (counts) {
-            annotations.symbol(ACQUIRED_COUNT).writeByte(TypeCode.LONG).writeLong(delivery.acquiredCount());
-            annotations.symbol(DELIVERY_COUNT).writeByte(TypeCode.LONG).writeLong(delivery.deliveryCount());
+            long returns = Math.max(delivery.acquiredCount(), delivery.deliveryCount());
+            annotations
+                    .symbol(BrokerAnnotations.ACQUIRED_COUNT)
+                    .writeByte(TypeCode.LONG)
+                    .writeLong(returns);
+            annotations
+                    .symbol(BrokerAnnotations.DELIVERY_COUNT)
+                    .writeByte(TypeCode.LONG)
+                    .writeLong(returns);
         }
         return ByteBufUtil.getBytes(
                 beforeBody(message, delivery.acquiredCount(), delivery.deliveryCount(), annotations, 0));
@@ -143,11 +148,11 @@ public final class Amqp10Format implements MessageFormat {
     private static ByteBuf beforeBody(
             Message message, int acquiredCount, int deliveryCount, MapSection annotations, int room) {
         Amqp10Header header = (Amqp10Header) message.header();
-        ValueWriter.string(annotations.symbol(EXCHANGE), message.exchange());
-        ValueWriter.text(annotations.symbol(ROUTING_KEY), message.routingKey());
+        ValueWriter.string(annotations.symbol(BrokerAnnotations.EXCHANGE), message.exchange());
+        ValueWriter.text(annotations.symbol(BrokerAnnotations.ROUTING_KEY), message.routingKey());
         ByteBuf out = Unpooled.buffer(
                 FRAME + message.exchange().length() + message.routingKey().length + header.encoded().length + room);
-        header.write(acquiredCount == 0, deliveryCount, annotations, ADDED, out);
+        header.write(acquiredCount == 0, deliveryCount, annotations, out);
         return out;
     }
 

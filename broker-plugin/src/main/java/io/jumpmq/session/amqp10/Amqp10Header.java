@@ -55,14 +55,13 @@ final class Amqp10Header extends MessageHeader {
     private static final String COPIES_HEADER = "CC";
     private static final String TYPE = "x-basic-type";
 
-    /** Headers that mean something to the broker: no application property becomes one of these. */
-    private static final Set<String> RESERVED = Set.of(DEATHS_HEADER, COPIES_HEADER, "BCC");
+    private static final Set<String> ROUTING_HEADERS = Set.of(COPIES_HEADER, "BCC");
 
     Amqp10Header(byte[] encoded) {
         super(
                 encoded,
                 has(encoded, DURABLE),
-                namesCopies(encoded),
+                namesCopies(encoded) && hasAnnotation(encoded, COPIES),
                 has(encoded, PRIORITY) ? Byte.toUnsignedInt(encoded[1]) : 0,
                 has(encoded, TIME_TO_LIVE) ? timeToLive(encoded) : NEVER);
     }
@@ -83,6 +82,16 @@ final class Amqp10Header extends MessageHeader {
             }
         }
         return false;
+    }
+
+    private static boolean hasAnnotation(byte[] encoded, String name) {
+        Sections sections = new Sections(encoded, FIXED);
+        return sections.is(Sections.MESSAGE_ANNOTATIONS) && MapSection.seek(sections.in(), name);
+    }
+
+    /** The flag that consumers see, which is the publisher's: a persistent message need not have it. */
+    private boolean durable() {
+        return persistent() && !hasAnnotation(encoded(), BrokerAnnotations.DURABLE_OMITTED);
     }
 
     /**
@@ -211,7 +220,7 @@ final class Amqp10Header extends MessageHeader {
         FieldTableWriter writer = new FieldTableWriter();
         ByteBuf application = section(Sections.APPLICATION_PROPERTIES);
         if (application != null) {
-            writer.add(application, name -> wanted.includes(name) && !RESERVED.contains(name) ? name : null);
+            writer.add(application, name -> wanted.includes(name) && !isReserved(name) ? name : null);
         }
         ByteBuf annotations = section(Sections.MESSAGE_ANNOTATIONS);
         if (annotations != null) {
@@ -230,12 +239,20 @@ final class Amqp10Header extends MessageHeader {
         return headers.with(DEATHS_HEADER, deaths);
     }
 
+    /**
+     * Whether the broker would misread an application property of this name. CC and BCC are data like any other, unless the
+     * annotation x-cc makes routing look at these headers.
+     */
+    private boolean isReserved(String name) {
+        return name.equals(DEATHS_HEADER) || (mayHaveCopies() && ROUTING_HEADERS.contains(name));
+    }
+
     /** What an annotation is called as a header; null for those that are none, and those that tell what is told elsewhere. */
     static @Nullable String headerOf(String annotation) {
         return switch (annotation) {
             case DEATHS -> DEATHS_HEADER;
             case COPIES -> COPIES_HEADER;
-            case DEATHS_HEADER, Amqp10Format.EXCHANGE, Amqp10Format.ROUTING_KEY -> null;
+            case DEATHS_HEADER, BrokerAnnotations.EXCHANGE, BrokerAnnotations.ROUTING_KEY -> null;
             default -> annotation.startsWith(X) && !annotation.startsWith("x-basic-") ? annotation : null;
         };
     }
@@ -261,7 +278,7 @@ final class Amqp10Header extends MessageHeader {
                 fitting(section.contentType()),
                 fitting(section.contentEncoding()),
                 headers.isEmpty() ? null : headers,
-                persistent() ? PERSISTENT : 1,
+                durable() ? PERSISTENT : 1,
                 has(encoded, PRIORITY) ? priority() : null,
                 correlationId,
                 queueOf(section.replyTo()),
@@ -373,16 +390,22 @@ final class Amqp10Header extends MessageHeader {
         return Death.read(writer.table().get(DEATHS));
     }
 
+    private int failuresBeforeDeath() {
+        return has(encoded(), DEAD) && header(BrokerAnnotations.FAILURES_BEFORE_DEATH) instanceof Long failures
+                ? (int) Math.max(0, Math.min(failures, Integer.MAX_VALUE))
+                : 0;
+    }
+
     /**
      * Writes what a client is sent before the body.
      *
-     * @param more annotations that replace those of the same names
-     * @param names of these
+     * @param deliveryCount failed deliveries from this queue; without any, a dead letter has those from before its death
+     * @param more the broker's own annotations
      */
-    void write(boolean firstAcquirer, int deliveryCount, MapSection more, Set<String> names, ByteBuf out) {
+    void write(boolean firstAcquirer, int deliveryCount, MapSection more, ByteBuf out) {
         ValueWriter.section(out, Sections.HEADER);
         int list = ValueWriter.begin(out, TypeCode.LIST32);
-        ValueWriter.truth(out, persistent());
+        ValueWriter.truth(out, durable());
         if (has(encoded(), PRIORITY)) {
             out.writeByte(TypeCode.UBYTE).writeByte(priority());
         } else {
@@ -394,11 +417,11 @@ final class Amqp10Header extends MessageHeader {
             out.writeByte(TypeCode.NULL);
         }
         ValueWriter.truth(out, firstAcquirer && !has(encoded(), DEAD));
-        ValueWriter.uint(out, deliveryCount);
+        ValueWriter.uint(out, deliveryCount == 0 ? failuresBeforeDeath() : deliveryCount);
         ValueWriter.end(out, list, 5);
         Sections sections = new Sections(encoded(), FIXED);
         if (sections.is(Sections.MESSAGE_ANNOTATIONS)) {
-            more.copy(sections.in(), names);
+            more.copy(sections.in(), BrokerAnnotations.NAMES);
             sections.next();
         }
         more.write(Sections.MESSAGE_ANNOTATIONS, out);

@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp10;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** A map, such as some sections of a message are, while it is written. Each entry is begun with its key; the caller writes the value. */
 final class MapSection {
@@ -27,19 +28,34 @@ final class MapSection {
     void copy(ByteBuf in, Set<String> without) {
         for (int left = Values.count(in, Values.type(in)); left > 0; left -= 2) {
             int start = in.readerIndex();
-            int type = Values.type(in);
-            boolean copied = true;
-            if (Values.isText(type)) {
-                copied = !without.contains(Values.text(in, type));
-            } else {
-                in.skipBytes(Values.width(in, type));
-            }
+            String key = key(in);
             Values.skip(in);
-            if (copied) {
+            if (key == null || !without.contains(key)) {
                 entries.writeBytes(in, start, in.readerIndex() - start);
                 items += 2;
             }
         }
+    }
+
+    /** Reads the map that comes next up to the value of a key. Returns whether the key is there. */
+    static boolean seek(ByteBuf in, String key) {
+        for (int left = Values.count(in, Values.type(in)); left > 0; left -= 2) {
+            if (key.equals(key(in))) {
+                return true;
+            }
+            Values.skip(in);
+        }
+        return false;
+    }
+
+    /** Reads a key; null if it is not text. */
+    private static @Nullable String key(ByteBuf in) {
+        int type = Values.type(in);
+        if (Values.isText(type)) {
+            return Values.text(in, type);
+        }
+        in.skipBytes(Values.width(in, type));
+        return null;
     }
 
     /** Writes the section, if there is anything in it. */

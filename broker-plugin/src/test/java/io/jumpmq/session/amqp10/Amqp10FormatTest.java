@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.DeadLetter;
@@ -187,15 +188,27 @@ class Amqp10FormatTest {
 
     @ParameterizedTest
     @CsvSource({
-        "no header, '', 2",
-        "an empty one, 00537045, 2",
-        "one without the field, 005370c00402405003, 2",
-        "durable, 005370c0020141, 2",
-        "not durable, 005370c0020142, 1",
+        "no header, '', true, 1",
+        "an empty one, 00537045, true, 1",
+        "one without the field, 005370c00402405003, true, 1",
+        "annotations alone, 005372c10702a303782d6141, true, 1",
+        "durable, 005370c0020141, true, 2",
+        "not durable, 005370c0020142, false, 1",
     })
-    void onlyWhoSaysSoSendsWhatIsNotDurable(String what, String header, int deliveryMode) {
-        Message message = published(HexFormat.of().parseHex(header + "005375a000"));
-        assertThat(message.header().persistent()).isEqualTo(deliveryMode == 2);
+    void durableIsDeliveredAsSentAndOnlyFalseIsNotStored(String what, String header, boolean stored, int deliveryMode) {
+        Message sent = published(HexFormat.of().parseHex(header + "005375a000"));
+        expectDurability(sent, stored, deliveryMode);
+        MessageHeader reread = Amqp10Format.INSTANCE.header(sent.header().encoded());
+        expectDurability(new Message("ex", sent.routingKey(), reread, sent.body()), stored, deliveryMode);
+        Message letter =
+                DeadLetter.of(sent, DeathReason.EXPIRED, "q", "dlx", null, NOW).message();
+        expectDurability(letter, stored, deliveryMode);
+        assertThat(annotations(delivered(sent)).keySet()).isSubsetOf("x-exchange", "x-routing-key", "x-a");
+        assertThat(sent.headers().keySet()).isSubsetOf("x-a").hasSize(header.startsWith("005372") ? 1 : 0);
+    }
+
+    private static void expectDurability(Message message, boolean stored, int deliveryMode) {
+        assertThat(message.header().persistent()).isEqualTo(stored);
         assertThat(delivered(message).isDurable()).isEqualTo(deliveryMode == 2);
         assertThat(properties(message).deliveryMode()).isEqualTo(deliveryMode);
     }
@@ -348,13 +361,29 @@ class Amqp10FormatTest {
         message.setGroupId("x".repeat(256));
         message.setContentType("x".repeat(256));
         message.setApplicationProperties(new ApplicationProperties(
-                Map.of("x".repeat(256), "long", "I am a \ud83d\udc30", "dog", "CC", "no array", "x-death", "never")));
+                Map.of("x".repeat(256), "long", "I am a \ud83d\udc30", "dog", "x-death", "never")));
         MessageProperties properties = properties(published(message));
         assertThat(properties.userId()).isNull();
         assertThat(properties.replyTo()).isNull();
         assertThat(properties.appId()).isNull();
         assertThat(properties.contentType()).isNull();
         assertThat(properties.headers()).isEqualTo(FieldTable.of(Map.of("I am a \ud83d\udc30", "dog")));
+    }
+
+    @Test
+    void applicationPropertiesCalledCcAndBccAreData() {
+        Map<String, Object> sent = Map.of("CC", "a@example.org", "BCC", "b@example.org", "x-ccy", "EUR");
+        org.apache.qpid.proton.message.Message source = proton(data("body"));
+        source.setApplicationProperties(new ApplicationProperties(sent));
+        Message message = published(source);
+        assertThat(VirtualHost.copies(message)).isEmpty();
+        assertThat(properties(message).headers()).isEqualTo(FieldTable.of(sent));
+        Message letter = DeadLetter.of(message, DeathReason.EXPIRED, "q", "dlx", "own", NOW)
+                .message();
+        assertThat(letter.headers()).containsAllEntriesOf(sent);
+
+        source.setMessageAnnotations(new MessageAnnotations(Map.of(Symbol.valueOf("x-cc"), List.of("copy"))));
+        assertThat(VirtualHost.copies(published(source))).containsExactly("copy".getBytes(UTF_8));
     }
 
     @Test
