@@ -139,11 +139,47 @@ class Amqp10ClientsTest {
     }
 
     @Test
+    void rabbitMqsClientGetsAConnectionErrorForARefusedVirtualHost() {
+        ConnectionFactory factory = BrokerUnderTest.factory();
+        try (Environment environment = new AmqpEnvironmentBuilder().build()) {
+            assertThatThrownBy(() -> environment
+                            .connectionBuilder()
+                            .host(factory.getHost())
+                            .port(factory.getPort())
+                            .username("guest")
+                            .password("guest")
+                            .virtualHost("missing")
+                            .build())
+                    .isInstanceOf(AmqpException.AmqpConnectionException.class);
+        }
+    }
+
+    private static JmsConnectionFactory jms() {
+        ConnectionFactory factory = BrokerUnderTest.factory();
+        return new JmsConnectionFactory("guest", "guest", "amqp://" + factory.getHost() + ":" + factory.getPort());
+    }
+
+    @Test
+    void jmsBrowsersSelectorsAndDurableSubscriptionsAreRefused() throws Exception {
+        String queue = broker.sharedQueue(Map.of());
+        broker.publish(queue, "kept");
+        try (JMSContext context = jms().createContext()) {
+            context.setClientID("subscriber");
+            var destination = context.createQueue("/queues/" + queue);
+            assertThatThrownBy(() -> context.createBrowser(destination).getEnumeration())
+                    .hasMessageContaining("(browsing) is not supported");
+            assertThatThrownBy(() -> context.createConsumer(destination, "colour = 'red'"))
+                    .hasMessageContaining("selectors");
+            assertThatThrownBy(() -> context.createDurableConsumer(context.createTopic("/topic/news"), "news"))
+                    .hasMessageContaining("durable and shared subscriptions");
+        }
+        assertThat(broker.next(queue).getBody()).asString(UTF_8).isEqualTo("kept");
+    }
+
+    @Test
     void jmsSendsReceivesAndBrowsesNothingItShouldNot() throws Exception {
         String queue = broker.sharedQueue(Map.of());
-        ConnectionFactory factory = BrokerUnderTest.factory();
-        JmsConnectionFactory jms =
-                new JmsConnectionFactory("guest", "guest", "amqp://" + factory.getHost() + ":" + factory.getPort());
+        JmsConnectionFactory jms = jms();
         try (JMSContext context = jms.createContext(JMSContext.CLIENT_ACKNOWLEDGE)) {
             var destination = context.createQueue("/queues/" + queue);
             context.createProducer()

@@ -368,9 +368,7 @@ class Amqp10Test {
         assertThat(text(next(topic))).isEqualTo("four");
         sender("/exchange/amq.topic").send(message("five").subject("orders.old"));
         assertThat(text(next(topic))).isEqualTo("five");
-        String address = topic.source().address();
-        topic.close();
-        BrokerUnderTest.await().until(() -> !broker.queueExists(address.substring("/queues/".length())));
+        assertThat(topic.source().address()).isEqualTo("/topic/orders.#");
     }
 
     @Test

@@ -45,6 +45,11 @@ final class Assembly {
         return whole;
     }
 
+    /** Whether a message has begun and is not complete. */
+    boolean isPartial() {
+        return partial != null;
+    }
+
     void abandon() {
         if (partial != null) {
             connection.memory().hold(-partial.readableBytes());

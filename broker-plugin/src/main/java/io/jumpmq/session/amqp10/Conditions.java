@@ -15,10 +15,17 @@ final class Conditions {
 
     /** For a client: the condition, and what happened in words. */
     static ErrorCondition of(AmqpException failure) {
-        Symbol condition = failure instanceof ConditionException exact
+        return new ErrorCondition(symbol(failure), failure.getMessage());
+    }
+
+    static boolean isUnauthorized(AmqpException failure) {
+        return symbol(failure).equals(AmqpError.UNAUTHORIZED_ACCESS);
+    }
+
+    private static Symbol symbol(AmqpException failure) {
+        return failure instanceof ConditionException exact
                 ? exact.condition()
                 : failure instanceof LimitException ? AmqpError.RESOURCE_LIMIT_EXCEEDED : of(failure.reply());
-        return new ErrorCondition(condition, failure.getMessage());
     }
 
     private static Symbol of(ReplyCode reply) {

@@ -1,5 +1,7 @@
 package io.jumpmq.session.amqp10;
 
+import io.jumpmq.broker.Authorization;
+import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
@@ -22,6 +24,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.apache.qpid.proton.amqp.Binary;
 import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.UnsignedLong;
 import org.apache.qpid.proton.amqp.messaging.Accepted;
@@ -31,6 +35,7 @@ import org.apache.qpid.proton.amqp.messaging.Released;
 import org.apache.qpid.proton.amqp.messaging.Source;
 import org.apache.qpid.proton.amqp.transport.AmqpError;
 import org.apache.qpid.proton.amqp.transport.DeliveryState;
+import org.apache.qpid.proton.amqp.transport.Disposition;
 import org.apache.qpid.proton.amqp.transport.ErrorCondition;
 import org.apache.qpid.proton.amqp.transport.LinkError;
 import org.apache.qpid.proton.amqp.transport.ReceiverSettleMode;
@@ -59,6 +64,10 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private final Loop loop;
     private final Subscription terms;
     private final LinkCredit credit;
+    private final MaxMessageSize maxMessageSize;
+
+    /** Whether the client gets settled deliveries. */
+    private final boolean presettled;
 
     /** What its queue knows it by. */
     private final long number;
@@ -109,8 +118,11 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 .requireQueue(name)
                 .requireAccess(session.connection().context().id());
         this.queue = record.port().home();
-        boolean settled = link.getRemoteSenderSettleMode() == SenderSettleMode.SETTLED;
-        this.terms = new Subscription(link.getName(), settled, false, 0, true, priority(link));
+        this.maxMessageSize = MaxMessageSize.of(link);
+        this.presettled = link.getRemoteSenderSettleMode() == SenderSettleMode.SETTLED;
+        // A message that may prove too large stays in its queue until it is written.
+        boolean noAck = presettled && !maxMessageSize.isLimited();
+        this.terms = new Subscription(link.getName(), noAck, false, 0, true, priority(link));
         this.subscribed = session.connection().awaited(() -> {});
         this.number = queue.subscribe(loop, terms, this);
         this.credit = new LinkCredit(link, (count, drain) -> queue.credit(loop, this.number, count, drain));
@@ -120,7 +132,10 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         Object priority = link.getRemoteProperties() == null
                 ? null
                 : link.getRemoteProperties().get(PRIORITY);
-        return priority instanceof Number number ? number.intValue() : 0;
+        if (priority instanceof UnsignedLong unsigned) {
+            return (int) unsigned.bigIntegerValue().doubleValue();
+        }
+        return priority instanceof Number number ? (int) number.doubleValue() : 0; // The cast saturates.
     }
 
     @Override
@@ -135,6 +150,20 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
     int unsettled() {
         return link.getUnsettled();
+    }
+
+    @Override
+    public void requirePermitted() {
+        Authorization authorization = session.connection().authorization();
+        authorization.requireQueue(Operation.READ, record.name());
+        Address.Target bound = Address.boundBy(source.getAddress());
+        if (bound != null) {
+            authorization.requireBinding(
+                    bound.exchange(),
+                    DestinationKind.QUEUE,
+                    record.name(),
+                    Objects.requireNonNullElse(bound.key(), ""));
+        }
     }
 
     // What the client says.
@@ -154,8 +183,22 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
     @Override
     public void onDelivery(org.apache.qpid.proton.engine.Delivery about, ByteBuf payload) {
-        DeliveryState said = about.getRemoteState();
-        if (!about.isSettled() && (about.remotelySettled() || isOutcome(said))) {
+        onDisposition(about, about.getRemoteState(), about.remotelySettled());
+    }
+
+    /** A disposition that proton was not shown: see {@link SentDeliveries}. */
+    void onDisposition(Binary tag, Disposition disposition) {
+        for (var about = link.head(); about != null; about = about.next()) {
+            if (tag.equals(new Binary(about.getTag()))) {
+                onDisposition(about, disposition.getState(), disposition.getSettled());
+                return;
+            }
+        }
+    }
+
+    private void onDisposition(
+            org.apache.qpid.proton.engine.Delivery about, @Nullable DeliveryState said, boolean settled) {
+        if (!about.isSettled() && (settled || isOutcome(said))) {
             Delivery delivery = ((Unsettled) about.getContext()).delivery;
             if (said instanceof Modified modified && modified.getMessageAnnotations() != null) {
                 annotate(delivery, modified.getMessageAnnotations());
@@ -215,12 +258,14 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     private void open() {
-        source.setDefaultOutcome(Released.getInstance());
-        source.setOutcomes(OUTCOMES);
-        source.setFilter(null); // There is none that is followed.
-        link.setSource(source);
+        Source inForce = Termini.isSubscription(source)
+                ? Termini.source(source, Termini.TOPIC)
+                : Termini.source(source, source.getDynamic() ? Termini.TEMPORARY_QUEUE : Termini.QUEUE);
+        inForce.setDefaultOutcome(Released.getInstance());
+        inForce.setOutcomes(OUTCOMES);
+        link.setSource(inForce);
         link.setTarget(link.getRemoteTarget());
-        link.setSenderSettleMode(terms.noAck() ? SenderSettleMode.SETTLED : SenderSettleMode.UNSETTLED);
+        link.setSenderSettleMode(presettled ? SenderSettleMode.SETTLED : SenderSettleMode.UNSETTLED);
         link.setReceiverSettleMode(ReceiverSettleMode.FIRST);
         link.open();
         onFlow(); // It may have said how much it takes already.
@@ -280,23 +325,22 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
     private void write(Delivery delivery) {
         Message message = delivery.message();
-        if (session.connection().vhost().isTraced()) {
-            session.connection().firehose(session.number()).delivered(record, message, delivery.redelivered());
-        }
         Message ours = message.in(Amqp10Format.INSTANCE);
         CompositeReadableBuffer encoded =
                 new CompositeReadableBuffer().append(beforeBody(ours, delivery)).append(ours.body());
-        UnsignedLong largest = link.getRemoteMaxMessageSize();
-        if (largest != null && largest.longValue() != 0 && encoded.remaining() > largest.longValue()) {
-            refuse(delivery, encoded.remaining(), largest.longValue());
-            return;
+        maxMessageSize.require(encoded.remaining(), "the next message, which stays in its queue,");
+        if (session.connection().vhost().isTraced()) {
+            session.connection().firehose(session.number()).delivered(record, message, delivery.redelivered());
         }
-        session.counters().delivered(record.settings().quorum(), terms.noAck(), delivery.redelivered());
+        session.counters().delivered(record.settings().quorum(), presettled, delivery.redelivered());
         org.apache.qpid.proton.engine.Delivery out = link.delivery(
                 ByteBuffer.allocate(Integer.BYTES).putInt(nextTag++).array());
         link.sendNoCopy(encoded);
-        if (terms.noAck()) {
+        if (presettled) {
             out.settle();
+            if (!terms.noAck()) {
+                queue.settle(loop, Settlement.ACK, delivery);
+            }
         } else {
             out.setContext(new Unsettled(delivery.keptFor(queue), loop.nowMillis()));
             link.advance();
@@ -318,22 +362,6 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             lastBeforeBody = Amqp10Format.encodeBeforeBody(message);
         }
         return lastBeforeBody;
-    }
-
-    /** It would be delivered to this client for ever. */
-    private void refuse(Delivery delivery, int size, long largest) {
-        session.connection()
-                .context()
-                .listener()
-                .channelFailed(
-                        session.number(),
-                        "link '" + link.getName() + "': a message of " + size + " bytes from " + record
-                                + " is larger than its client's max-message-size " + largest + ", and is rejected");
-        if (!terms.noAck()) {
-            queue.settle(loop, Settlement.REJECT, delivery);
-        }
-        wrote(delivery.message().footprint());
-        credit.update(); // The queue has used credit that the client still has.
     }
 
     private void wrote(int bytes) {
@@ -397,7 +425,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         return new ConsumerInfo(
                 record,
                 terms.tag(),
-                terms.noAck(),
+                presettled,
                 terms.exclusive(),
                 terms.prefetch(),
                 queue.serves(number),

@@ -2,9 +2,11 @@ package io.jumpmq.session.amqp10;
 
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.BiConsumer;
+import java.util.Objects;
 import java.util.function.IntFunction;
 import org.apache.qpid.proton.Proton;
 import org.apache.qpid.proton.amqp.Binary;
@@ -14,6 +16,7 @@ import org.apache.qpid.proton.amqp.transport.Disposition;
 import org.apache.qpid.proton.amqp.transport.End;
 import org.apache.qpid.proton.amqp.transport.Flow;
 import org.apache.qpid.proton.amqp.transport.FrameBody;
+import org.apache.qpid.proton.amqp.transport.Role;
 import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.apache.qpid.proton.codec.ReadableBuffer;
 import org.apache.qpid.proton.engine.Collector;
@@ -47,8 +50,13 @@ final class Engine extends TransportImpl {
     /** By the channel that proton has given them. */
     private final Map<Integer, SessionFlow> sessions = new HashMap<>();
 
-    /** How many transfers clients take at first, by the channels that they have given their sessions. */
-    private final int[] firstWindows;
+    /** The same by the channel that the client has given them, from the answer to their begin on. */
+    private final @Nullable SessionFlow[] clientSessions;
+
+    /** The begin that {@link #answerBegin} answers, and the incoming window for the answer. */
+    private @Nullable Begin begin;
+
+    private int firstWindow;
 
     private long written;
 
@@ -62,7 +70,7 @@ final class Engine extends TransportImpl {
     Engine(IntFunction<ByteBuf> output, int maxFrameBytes, int maxSessions, int maxLinks, int idleMillis) {
         this.output = output;
         this.maxLinks = maxLinks;
-        this.firstWindows = new int[maxSessions];
+        this.clientSessions = new @Nullable SessionFlow[maxSessions];
         setMaxFrameSize(maxFrameBytes);
         setChannelMax(maxSessions - 1);
         setIdleTimeout(2 * idleMillis); // It announces half of it.
@@ -76,31 +84,53 @@ final class Engine extends TransportImpl {
         return connection;
     }
 
-    /** Takes in what a client says. What came of it are events. */
+    /** Takes in what a client says, but for dispositions. What came of it are events. */
     void receive(int channel, FrameBody body) {
-        handleFrame(new TransportFrame(channel, body, NO_PAYLOAD));
-        if (body instanceof Begin begin) {
-            firstWindows[channel] = begin.getIncomingWindow().intValue();
-        } else if (body instanceof Flow flow) {
-            firstWindows[channel] = flow.getIncomingWindow().intValue(); // Its session may not have been answered.
-            onSession(channel, (ours, session) -> session.heard(flow));
+        SessionFlow session = clientSessions[channel];
+        if (body instanceof Begin asked) {
+            begin = asked;
+        } else if (session != null && body instanceof Flow flow) {
+            session.heard(flow);
+        } else if (session != null && body instanceof Transfer) {
+            session.received();
         }
+        handle(channel, body);
     }
 
-    /** Does something for a session that was begun and has not ended. */
-    private void onSession(int clientChannel, BiConsumer<Integer, SessionFlow> action) {
-        sessions.forEach((channel, session) -> {
-            if (session.clientChannel() == clientChannel) {
-                action.accept(channel, session);
-            }
-        });
+    /**
+     * Takes in a disposition. One that settles the client's own messages is dropped: they get their outcome all the same.
+     *
+     * @return the delivery for which there is no event, if the range includes it; else null
+     */
+    SentDeliveries.@Nullable Top receiveDisposition(int channel, Disposition disposition) {
+        SessionFlow session = clientSessions[channel];
+        return session == null || disposition.getRole() == Role.SENDER
+                ? null
+                : session.sent().split(disposition, range -> handle(channel, range));
+    }
+
+    private void handle(int channel, FrameBody body) {
+        handleFrame(new TransportFrame(channel, body, NO_PAYLOAD));
+    }
+
+    /** Writes the answer to the begin that was just taken in, before the next frame is. */
+    void answerBegin(int incomingWindow) {
+        firstWindow = incomingWindow;
+        flush();
+    }
+
+    /** Lets the client send so many transfers on a session; see {@link #announceWindows}. */
+    void setIncomingWindow(int clientChannel, int transfers) {
+        SessionFlow session = clientSessions[clientChannel];
+        if (session != null) {
+            session.setIncomingWindow(transfers);
+        }
     }
 
     /** How many transfers the client takes for one of its sessions. */
     long window(int clientChannel) {
-        long[] window = new long[1];
-        onSession(clientChannel, (channel, session) -> window[0] = session.window());
-        return window[0];
+        SessionFlow session = clientSessions[clientChannel];
+        return session == null ? 0 : session.window();
     }
 
     /** How many transfers a message of so many bytes takes, or one more. */
@@ -127,6 +157,15 @@ final class Engine extends TransportImpl {
         dispositions.flush();
     }
 
+    /** Announces the incoming windows that have changed. To be called after {@link #flush}, whose flows may have done so. */
+    void announceWindows() {
+        for (SessionFlow session : sessions.values()) {
+            if (session.isFlowDue()) {
+                write(session.channel(), session.flow(), null, null);
+            }
+        }
+    }
+
     /**
      * Answers a flow that asks for one, once it was taken in and all that may be written is.
      *
@@ -134,7 +173,10 @@ final class Engine extends TransportImpl {
      * @param link that it speaks of; null if it speaks of the session only
      */
     void answer(int clientChannel, Flow asked, @Nullable Link link) {
-        onSession(clientChannel, (channel, session) -> write(channel, session.answer(asked, link), null, null));
+        SessionFlow session = clientSessions[clientChannel];
+        if (session != null) {
+            write(session.channel(), session.answer(asked, link), null, null);
+        }
     }
 
     @Override
@@ -147,17 +189,27 @@ final class Engine extends TransportImpl {
         } else if (!(body instanceof Transfer)) {
             dispositions.flush(); // Before anything ends that they speak of.
         }
-        if (body instanceof Begin begin) {
-            begin.setHandleMax(UnsignedInteger.valueOf(maxLinks - 1));
-            sessions.put(
-                    channel,
-                    new SessionFlow(begin, firstWindows[begin.getRemoteChannel().intValue()]));
+        SessionFlow session = sessions.get(channel);
+        if (body instanceof Begin answer) {
+            begun(channel, answer);
+        } else if (session != null && body instanceof Flow flow) {
+            session.announceIn(flow);
         }
         write(channel, body, payload, tooLarge);
-        SessionFlow session = body instanceof End ? sessions.remove(channel) : sessions.get(channel);
-        if (session != null) {
+        if (body instanceof End) {
+            sessions.remove(channel);
+            Collections.replaceAll(Arrays.asList(clientSessions), session, null);
+        } else if (session != null) {
             session.wrote(body);
         }
+    }
+
+    private void begun(int channel, Begin answer) {
+        answer.setHandleMax(UnsignedInteger.valueOf(maxLinks - 1));
+        answer.setIncomingWindow(UnsignedInteger.valueOf(firstWindow));
+        SessionFlow session = new SessionFlow(channel, Objects.requireNonNull(begin), answer);
+        sessions.put(channel, session);
+        clientSessions[answer.getRemoteChannel().intValue()] = session;
     }
 
     private void write(int channel, FrameBody body, @Nullable ReadableBuffer payload, @Nullable Runnable tooLarge) {

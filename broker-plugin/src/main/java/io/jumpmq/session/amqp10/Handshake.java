@@ -8,6 +8,7 @@ import io.jumpmq.session.Login;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
+import java.util.Map;
 import org.apache.qpid.proton.amqp.Binary;
 import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
@@ -38,6 +39,9 @@ sealed interface Handshake extends ConnectionState {
 
     /** Before the name of a virtual host, where a client would give that of a server. */
     String VHOST = "vhost:";
+
+    /** A property of an open that a close follows at once. Qpid's clients then report the close as the failure to connect. */
+    Symbol ESTABLISHMENT_FAILED = Symbol.valueOf("amqp:connection-establishment-failed");
 
     @Override
     default boolean isHandshake() {
@@ -147,10 +151,28 @@ sealed interface Handshake extends ConnectionState {
             if (frame == null) {
                 return false;
             } else if (frame.body() instanceof Open open) {
-                open(open);
+                openOrRefuse(open);
                 return true;
             }
             throw new AmqpException(ReplyCode.NOT_ALLOWED, "a connection begins with open");
+        }
+
+        private void openOrRefuse(Open open) {
+            try {
+                open(open);
+            } catch (AmqpException refusal) {
+                if (!isRabbitMqClient(open)) {
+                    throw refusal;
+                }
+                machine.context().listener().failed(refusal.replyText());
+                machine.close();
+            }
+        }
+
+        /** RabbitMQ's libraries take any open for success, and expect a refusal to close the socket without one. */
+        private static boolean isRabbitMqClient(Open open) {
+            return open.getProperties() != null
+                    && "RabbitMQ".equals(open.getProperties().get(Symbol.valueOf("product")));
         }
 
         private void open(Open open) {
@@ -193,7 +215,10 @@ sealed interface Handshake extends ConnectionState {
         @Override
         public void explain(AmqpException failure) {
             Open open = new Open();
-            open.setContainerId("");
+            open.setContainerId(OpenConnection.name(machine.context()));
+            Map<Symbol, Object> properties = OpenConnection.serverProperties(machine.context());
+            properties.put(ESTABLISHMENT_FAILED, true);
+            open.setProperties(properties);
             Close close = new Close();
             close.setError(Conditions.of(failure));
             FrameCodec.get().write(machine.reserve(MAX_BYTES), FrameCodec.AMQP, 0, open);

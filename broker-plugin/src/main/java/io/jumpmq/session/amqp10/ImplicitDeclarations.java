@@ -10,9 +10,7 @@ import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.GeneratedNames;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
-import java.util.List;
 import java.util.function.Consumer;
-import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.messaging.Source;
 import org.apache.qpid.proton.amqp.messaging.Target;
 import org.apache.qpid.proton.amqp.messaging.Terminus;
@@ -26,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * and goes with the link.
  */
 final class ImplicitDeclarations {
-    private static final Symbol TEMPORARY_QUEUE = Symbol.valueOf("temporary-queue");
-
     private final OpenConnection connection;
 
     ImplicitDeclarations(OpenConnection connection) {
@@ -38,11 +34,16 @@ final class ImplicitDeclarations {
      * Declares what a link needs, if that is anything, and goes on.
      *
      * @param refused told when the catalog refuses it
-     * @throws AmqpException when the user may not have that declared, or such addresses are switched off
+     * @param declared given the queue that was bound for a link that consumes from an exchange; null for any other link
+     * @throws AmqpException when the user may not have that declared, such addresses are switched off, or the source is unsupported
      */
-    void before(Link link, Consumer<AmqpException> refused, Runnable then) {
+    void before(Link link, Consumer<AmqpException> refused, Consumer<@Nullable String> declared) {
         Terminus terminus = terminus(link);
-        if (terminus != null && terminus.getDynamic() && isTemporaryQueue(terminus)) {
+        if (terminus instanceof Source source) {
+            Termini.requireSupported(source);
+        }
+        Runnable then = () -> declared.accept(null);
+        if (terminus != null && isTemporaryQueue(terminus)) {
             String queue = GeneratedNames.with("amq.dyn-");
             terminus.setAddress(Address.ofQueue(queue));
             declare(queue, false, true, false, refused, then);
@@ -52,7 +53,7 @@ final class ImplicitDeclarations {
         if (link instanceof Sender && link.getRemoteSource() instanceof Source source && !source.getDynamic()) {
             Address.Target bound = Address.boundBy(source.getAddress());
             if (bound != null) {
-                consumeFrom(bound, source, refused, then);
+                subscribe(bound, refused, declared);
                 return;
             }
         }
@@ -67,9 +68,15 @@ final class ImplicitDeclarations {
     /** Deletes the queue that a link has by {@link #before} and that goes with it, if there is one; then goes on. */
     void withdraw(Link link, Runnable then) {
         Terminus terminus = terminus(link);
-        QueueRecord queue = terminus != null && terminus.getDynamic() && isTemporaryQueue(terminus)
-                ? connection.vhost().queue(Address.queue(terminus.getAddress()))
-                : null;
+        if (terminus != null && isTemporaryQueue(terminus)) {
+            delete(Address.queue(terminus.getAddress()), then);
+        } else {
+            then.run();
+        }
+    }
+
+    private void delete(String name, Runnable then) {
+        QueueRecord queue = connection.vhost().queue(name);
         if (queue == null) {
             then.run();
         } else {
@@ -79,8 +86,7 @@ final class ImplicitDeclarations {
     }
 
     private static boolean isTemporaryQueue(Terminus terminus) {
-        return terminus.getCapabilities() != null
-                && List.of(terminus.getCapabilities()).contains(TEMPORARY_QUEUE);
+        return terminus.getDynamic() && Termini.has(terminus, Termini.TEMPORARY_QUEUE);
     }
 
     /** The broker's end, as the client wants it; null: it is none with an address. */
@@ -96,12 +102,11 @@ final class ImplicitDeclarations {
         return terminus == null ? null : terminus.getAddress();
     }
 
-    private void consumeFrom(Address.Target bound, Source source, Consumer<AmqpException> refused, Runnable then) {
+    private void subscribe(Address.Target bound, Consumer<AmqpException> refused, Consumer<@Nullable String> declared) {
         String queue = GeneratedNames.with("amq.gen-");
         String key = bound.key() == null ? "" : bound.key();
         Authorization authorization = connection.authorization();
         authorization.requireBinding(bound.exchange(), DestinationKind.QUEUE, queue, key);
-        source.setAddress(Address.ofQueue(queue));
         Command bind = new Command.Bind(
                 connection.vhost().name(),
                 bound.exchange(),
@@ -110,7 +115,8 @@ final class ImplicitDeclarations {
                 key,
                 FieldTable.EMPTY,
                 connection.context().id());
-        declare(queue, false, true, true, refused, () -> submit(bind, refused, then));
+        Consumer<AmqpException> unbound = failure -> delete(queue, () -> refused.accept(failure));
+        declare(queue, false, true, true, refused, () -> submit(bind, unbound, () -> declared.accept(queue)));
     }
 
     private void declare(

@@ -30,9 +30,20 @@ interface LinkMachine {
     /** Time has passed. */
     default void onTick(long nowMillis) {}
 
-    /** The client leaves it. */
-    default void onDetach() {
-        session().detached(this);
+    /**
+     * Checks the link against the user's current permissions.
+     *
+     * @throws io.jumpmq.value.AmqpException ACCESS_REFUSED when the user may no longer have it
+     */
+    default void requirePermitted() {}
+
+    /**
+     * The client leaves it.
+     *
+     * @param closed the flag of its detach, which the answer repeats
+     */
+    default void onDetach(boolean closed) {
+        session().detached(this, closed);
     }
 
     /** Gives back what it holds, then goes on. */

@@ -7,6 +7,7 @@ import org.apache.qpid.proton.amqp.messaging.Target;
 import org.apache.qpid.proton.engine.Link;
 import org.apache.qpid.proton.engine.Receiver;
 import org.apache.qpid.proton.engine.Sender;
+import org.jspecify.annotations.Nullable;
 
 /** Finds out what a client wants of a link. */
 final class Links {
@@ -15,10 +16,13 @@ final class Links {
     /**
      * The broker's end of a link.
      *
+     * @param subscription the queue that was bound for a link that consumes from an exchange; null for any other link
      * @throws AmqpException when the client may not have it
      */
-    static LinkMachine attach(SessionMachine session, Link link) {
-        return link instanceof Receiver receiver ? publishing(session, receiver) : consuming(session, (Sender) link);
+    static LinkMachine attach(SessionMachine session, Link link, @Nullable String subscription) {
+        return link instanceof Receiver receiver
+                ? publishing(session, receiver)
+                : consuming(session, (Sender) link, subscription);
     }
 
     private static LinkMachine publishing(SessionMachine session, Receiver link) {
@@ -27,15 +31,15 @@ final class Links {
         }
         String address = target.getAddress();
         if (ManagementNode.ADDRESS.equals(address)) {
-            return new RequestLink(session, link);
+            return new RequestLink(session, link, target);
         } else if (target.getDynamic() && address == null) {
             throw new AmqpException(
                     ReplyCode.NOT_IMPLEMENTED, "a dynamic target without the capability 'temporary-queue'");
         }
-        return new PublishingLink(session, link, address == null ? null : Address.to(address));
+        return new PublishingLink(session, link, target, address == null ? null : Address.to(address));
     }
 
-    private static LinkMachine consuming(SessionMachine session, Sender link) {
+    private static LinkMachine consuming(SessionMachine session, Sender link, @Nullable String subscription) {
         if (!(link.getRemoteSource() instanceof Source source)) {
             throw new AmqpException(ReplyCode.COMMAND_INVALID, "a link without a source");
         } else if (source.getDynamic() && source.getAddress() == null) {
@@ -43,8 +47,10 @@ final class Links {
         } else if (source.getAddress() == null) {
             throw new AmqpException(ReplyCode.COMMAND_INVALID, "a source without an address");
         } else if (ManagementNode.ADDRESS.equals(source.getAddress())) {
-            return new ResponseLink(session, link);
+            Termini.confirmPairing(link);
+            return new ResponseLink(session, link, Termini.source(source));
         }
-        return new ConsumingLink(session, link, source, Address.queue(source.getAddress()));
+        return new ConsumingLink(
+                session, link, source, subscription == null ? Address.queue(source.getAddress()) : subscription);
     }
 }

@@ -38,13 +38,19 @@ final class ManagementNode {
     private final ConnectionContext context;
     private final VirtualHost vhost;
     private final User user;
+    private final Runnable recheckPermissions;
     private final ManagementBindings bindings;
 
-    /** For a client that is in this virtual host. */
-    ManagementNode(ConnectionContext context, VirtualHost vhost, User user) {
+    /**
+     * For a client that is in this virtual host.
+     *
+     * @param recheckPermissions checks all links of its connection again
+     */
+    ManagementNode(ConnectionContext context, VirtualHost vhost, User user, Runnable recheckPermissions) {
         this.context = context;
         this.vhost = vhost;
         this.user = user;
+        this.recheckPermissions = recheckPermissions;
         this.bindings = new ManagementBindings(this);
     }
 
@@ -75,7 +81,7 @@ final class ManagementNode {
             case "GET /bindings" -> bindings.list(request.parameters(), answer);
             case "POST /bindings" -> bindings.bind(request, answer);
             case "DELETE /bindings/*" -> bindings.unbind(path.get(2), answer);
-            case "PUT /auth/tokens" -> answer.done(); // Passwords do not expire, and there are no tokens.
+            case "PUT /auth/tokens" -> refreshToken(answer);
             default ->
                 throw new ManagementException(
                         ManagementAnswer.NOT_FOUND, "no request: " + request.method() + " " + String.join("/", path));
@@ -89,6 +95,12 @@ final class ManagementNode {
             route.append('/').append(i == 2 && !path.get(1).equals("auth") ? "*" : path.get(i));
         }
         return route.toString();
+    }
+
+    /** Passwords do not expire and there are no tokens, but the user's permissions may have changed. */
+    private void refreshToken(ManagementAnswer answer) {
+        answer.done();
+        recheckPermissions.run();
     }
 
     // Queues.

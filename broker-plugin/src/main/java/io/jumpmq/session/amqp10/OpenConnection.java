@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.security.Mechanism;
 import io.jumpmq.session.Admission;
 import io.jumpmq.session.Admitted;
+import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.Countdown;
@@ -27,6 +28,7 @@ import org.apache.qpid.proton.amqp.transport.Attach;
 import org.apache.qpid.proton.amqp.transport.Begin;
 import org.apache.qpid.proton.amqp.transport.Close;
 import org.apache.qpid.proton.amqp.transport.Detach;
+import org.apache.qpid.proton.amqp.transport.Disposition;
 import org.apache.qpid.proton.amqp.transport.End;
 import org.apache.qpid.proton.amqp.transport.ErrorCondition;
 import org.apache.qpid.proton.amqp.transport.Flow;
@@ -36,6 +38,7 @@ import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.apache.qpid.proton.engine.Connection;
 import org.apache.qpid.proton.engine.Event;
 import org.apache.qpid.proton.engine.Link;
+import org.apache.qpid.proton.engine.Sender;
 import org.apache.qpid.proton.engine.Session;
 import org.jspecify.annotations.Nullable;
 
@@ -58,12 +61,16 @@ final class OpenConnection extends Admitted implements ConnectionState {
     private final Mechanism mechanism;
     private final Open open;
     private final Engine engine;
+    private final AlarmGate gate;
     private final int maxFrameBytes;
 
     /** By the channel that the client has given them. */
     private final @Nullable SessionMachine[] sessions = new @Nullable SessionMachine[MAX_SESSIONS];
 
     private boolean flushDue;
+
+    /** Whether the sessions' incoming windows are narrowed for an alarm. */
+    private boolean narrowed;
 
     /** The channel of the frame that proton has taken last, and what came behind its body. */
     private int channel;
@@ -85,33 +92,35 @@ final class OpenConnection extends Admitted implements ConnectionState {
         long clientMillis =
                 open.getIdleTimeOut() == null ? 0 : open.getIdleTimeOut().longValue();
         machine.agree(2L * idleMillis, clientMillis);
+        this.gate = new AlarmGate(this);
         begin();
     }
 
     private void begin() {
         engine.receive(0, open);
         Connection connection = engine.connection();
-        connection.setContainer(name());
+        connection.setContainer(name(context()));
         connection.setOfferedCapabilities(CAPABILITIES);
-        connection.setProperties(serverProperties());
+        connection.setProperties(serverProperties(context()));
         connection.open();
         flush();
+        gate.start();
     }
 
     /** The cluster's, which clients compare with where the management node says that queues are. */
-    private String name() {
-        return Objects.requireNonNullElse(context().serverProperties().text("cluster_name"), "");
+    static String name(ConnectionContext context) {
+        return Objects.requireNonNullElse(context.serverProperties().text("cluster_name"), "");
     }
 
-    private Map<Symbol, Object> serverProperties() {
+    static Map<Symbol, Object> serverProperties(ConnectionContext context) {
         Map<Symbol, Object> properties = new HashMap<>();
-        context().serverProperties().toMap().forEach((name, value) -> {
+        context.serverProperties().toMap().forEach((name, value) -> {
             if (!(value instanceof FieldTable)) {
                 properties.put(Symbol.valueOf(name), String.valueOf(value));
             }
         });
         properties.put(Symbol.valueOf("version"), COMPATIBLE_VERSION);
-        properties.put(Symbol.valueOf("node"), name());
+        properties.put(Symbol.valueOf("node"), name(context));
         return properties;
     }
 
@@ -134,19 +143,26 @@ final class OpenConnection extends Admitted implements ConnectionState {
         channel = newChannel;
         payload = newPayload;
         if (body instanceof Close) {
-            context().listener().closing("by its client");
-            engine.receive(0, body);
-            machine.close(this::sayClose);
+            gate.afterParked(
+                    () -> onClose(body)); // The answer tells the client that its settled messages have arrived.
         } else if (body instanceof Begin begin) {
             requireMayBegin(begin);
             engine.receive(channel, body);
             onEvents();
+            engine.answerBegin(gate.isClosed() ? 0 : SessionFlow.UNLIMITED);
+            narrowed |= gate.isClosed();
         } else if (!(body instanceof Open)) {
             takeForSession(body);
         } else {
             throw new AmqpException(ReplyCode.NOT_ALLOWED, "the connection is open already");
         }
         flushLater();
+    }
+
+    private void onClose(FrameBody close) {
+        context().listener().closing("by its client");
+        engine.receive(0, close);
+        machine.close(this::sayClose);
     }
 
     private void requireMayBegin(Begin begin) {
@@ -184,11 +200,14 @@ final class OpenConnection extends Admitted implements ConnectionState {
                     }
                     bound(flow);
                 }
-                receive(body);
+                receive(session, body);
             });
             requireSound();
             flowed = null;
             onEvents();
+            if (body instanceof Flow flow && flowed instanceof Sender sender) {
+                forgiveOverdraft(flow, sender);
+            }
             session.settled();
             if (body instanceof Flow flow && flow.getEcho()) {
                 flush();
@@ -204,6 +223,16 @@ final class OpenConnection extends Admitted implements ConnectionState {
         }
     }
 
+    /** A client may take back credit that deliveries in flight have used. Proton would read the negative rest as a huge one. */
+    private void forgiveOverdraft(Flow flow, Sender link) {
+        int credit = link.getCredit() + link.getQueued();
+        if (credit < 0) {
+            flow.setLinkCredit(UnsignedInteger.valueOf(flow.getLinkCredit().intValue() - credit));
+            engine.receive(channel, flow);
+            onEvents();
+        }
+    }
+
     /** Some mistakes have proton end the whole connection. */
     private void requireSound() {
         ErrorCondition condition = engine.getCondition();
@@ -213,7 +242,14 @@ final class OpenConnection extends Admitted implements ConnectionState {
     }
 
     /** Has proton take a frame. What it throws is its way of saying that the client has made a mistake. */
-    private void receive(FrameBody body) {
+    private void receive(SessionMachine session, FrameBody body) {
+        if (body instanceof Disposition disposition) {
+            SentDeliveries.Top top = engine.receiveDisposition(channel, disposition);
+            if (top != null) {
+                session.onDisposition(top, disposition);
+            }
+            return;
+        }
         try {
             engine.receive(channel, body);
         } catch (RuntimeException e) {
@@ -237,7 +273,8 @@ final class OpenConnection extends Admitted implements ConnectionState {
             case SESSION_REMOTE_CLOSE -> SessionMachine.of(event.getSession()).onEnd();
             case LINK_REMOTE_OPEN ->
                 SessionMachine.of(event.getLink().getSession()).onAttach(event.getLink());
-            case LINK_REMOTE_CLOSE, LINK_REMOTE_DETACH -> on(event.getLink(), LinkMachine::onDetach);
+            case LINK_REMOTE_CLOSE -> on(event.getLink(), link -> link.onDetach(true));
+            case LINK_REMOTE_DETACH -> on(event.getLink(), link -> link.onDetach(false));
             case LINK_FLOW -> {
                 flowed = event.getLink();
                 on(flowed, LinkMachine::onFlow);
@@ -302,6 +339,22 @@ final class OpenConnection extends Admitted implements ConnectionState {
     }
 
     private void flush() {
+        boolean closed = gate.isClosed();
+        boolean adjusts = closed || narrowed;
+        narrowed = closed;
+        if (adjusts) {
+            for (SessionMachine session : sessions()) {
+                engine.setIncomingWindow(
+                        session.number(), closed ? session.windowDuringAlarm() : SessionFlow.UNLIMITED);
+            }
+        }
+        writeAll();
+        if (adjusts) {
+            engine.announceWindows();
+        }
+    }
+
+    private void writeAll() {
         boolean more;
         do {
             more = false;
@@ -332,6 +385,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
 
     @Override
     public void release(Runnable then) {
+        gate.stop();
         List<SessionMachine> left = sessions();
         Countdown closed = new Countdown(left.size() + 1, () -> releaseConnection(then));
         left.forEach(session -> session.close(closed));
@@ -357,6 +411,18 @@ final class OpenConnection extends Admitted implements ConnectionState {
     @Override
     public void onTick(long nowMillis) {
         machine.guard(() -> sessions().forEach(session -> session.onTick(nowMillis)));
+        if (narrowed) {
+            gate.update(); // The watch misses an alarm that begins and ends between two of its polls.
+        }
+    }
+
+    /** Ends each session with a link that the user may no longer have. */
+    void recheckPermissions() {
+        sessions().forEach(SessionMachine::recheckPermissions);
+    }
+
+    AlarmGate gate() {
+        return gate;
     }
 
     @Override
@@ -409,6 +475,13 @@ final class OpenConnection extends Admitted implements ConnectionState {
         return FieldTable.of(properties);
     }
 
+    private boolean isBlocked() {
+        return gate.isClosed()
+                && sessions().stream()
+                        .anyMatch(
+                                session -> !session.links(PublishingLink.class).isEmpty());
+    }
+
     @Override
     public ConnectionInfo describe(ConnectionInfo.Socket socket) {
         return new ConnectionInfo(
@@ -422,7 +495,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
                 MAX_SESSIONS,
                 machine.heartbeatSeconds(),
                 machine.connectedAtMillis(),
-                flow().state(),
+                isBlocked() ? ConnectionInfo.State.BLOCKED : flow().state(),
                 socket,
                 sessions().stream().map(SessionMachine::describe).toList());
     }

@@ -25,6 +25,7 @@ import org.apache.qpid.proton.amqp.UnsignedLong;
 import org.apache.qpid.proton.amqp.messaging.Accepted;
 import org.apache.qpid.proton.amqp.messaging.Rejected;
 import org.apache.qpid.proton.amqp.messaging.Released;
+import org.apache.qpid.proton.amqp.messaging.Target;
 import org.apache.qpid.proton.amqp.transport.AmqpError;
 import org.apache.qpid.proton.amqp.transport.DeliveryState;
 import org.apache.qpid.proton.amqp.transport.ErrorCondition;
@@ -58,6 +59,7 @@ final class PublishingLink implements LinkMachine {
     private final VirtualHost vhost;
     private final Publisher publisher;
     private final Assembly assembly;
+    private final AlarmGate gate;
     private int unconfirmed;
     private boolean closed;
 
@@ -79,7 +81,7 @@ final class PublishingLink implements LinkMachine {
             ExchangeRecord exchange,
             @Nullable Authorization topics) {}
 
-    PublishingLink(SessionMachine session, Receiver link, Address.@Nullable Target address) {
+    PublishingLink(SessionMachine session, Receiver link, Target target, Address.@Nullable Target address) {
         this.session = session;
         this.link = link;
         this.address = address;
@@ -88,11 +90,12 @@ final class PublishingLink implements LinkMachine {
         this.vhost = session.connection().vhost();
         this.publisher = new Publisher(catalog, vhost, session.loop());
         this.assembly = new Assembly(session.connection().machine());
+        this.gate = session.connection().gate();
         if (address != null) {
             destination(address.exchange()); // Whoever may not publish is told at once.
         }
         this.queue = queue(address);
-        open();
+        open(target);
     }
 
     private @Nullable QueueRecord queue(Address.@Nullable Target target) {
@@ -104,9 +107,12 @@ final class PublishingLink implements LinkMachine {
                 : vhost.requireQueue(target.key());
     }
 
-    private void open() {
+    private void open(Target asked) {
         link.setSource(link.getRemoteSource());
-        link.setTarget(link.getRemoteTarget());
+        link.setTarget(
+                queue == null
+                        ? Termini.target(asked, Termini.TOPIC)
+                        : Termini.target(asked, asked.getDynamic() ? Termini.TEMPORARY_QUEUE : Termini.QUEUE));
         link.setSenderSettleMode(link.getRemoteSenderSettleMode());
         link.setReceiverSettleMode(ReceiverSettleMode.FIRST);
         link.setMaxMessageSize(
@@ -129,13 +135,26 @@ final class PublishingLink implements LinkMachine {
         return unconfirmed;
     }
 
+    /** Whether the client is in the middle of a message. */
+    boolean isReceiving() {
+        return assembly.isPartial();
+    }
+
+    /** A link without an address is checked with each message. */
+    @Override
+    public void requirePermitted() {
+        if (address != null) {
+            Authorization authorization = session.connection().authorization();
+            authorization.requireExchange(Operation.WRITE, address.exchange());
+            ExchangeRecord exchange = vhost.exchange(address.exchange());
+            if (exchange != null && address.key() != null) {
+                authorization.requireTopic(exchange, Operation.WRITE, address.key());
+            }
+        }
+    }
+
     @Override
     public void onDelivery(Delivery delivery, ByteBuf payload) {
-        if (link.current() != delivery) {
-            delivery.settle(); // The client has done so before it had heard what became of it.
-            return;
-        }
-        session.connection().flow().beginPublish();
         ByteBuf encoded = assembly.add(delivery, payload);
         if (encoded != null) {
             link.advance();
@@ -143,8 +162,8 @@ final class PublishingLink implements LinkMachine {
         } else if (delivery.isAborted()) {
             link.advance();
             delivery.settle();
+            topUp();
         }
-        topUp();
     }
 
     /** Where a message goes that says so itself. */
@@ -162,37 +181,93 @@ final class PublishingLink implements LinkMachine {
             to = address == null ? target(published.to()) : address;
             where = destination(to.exchange());
         } catch (AmqpException e) {
-            if (address != null || delivery.remotelySettled() || e.reply() == ReplyCode.ACCESS_REFUSED) {
-                throw e;
-            }
-            reject(delivery, Conditions.of(e)); // Other messages go elsewhere.
+            refuse(delivery, e);
             return;
         }
         String key = to.key() == null ? published.subject() : to.key();
         Message message =
                 new Message(where.exchange.name(), encoded(key), shared(published.header()), published.body());
+        QueuePort[] queues = route(where, message);
+        if (gate.blocks(queues)) {
+            gate.park(new ParkedMessage(delivery, message, where, queues));
+        } else {
+            send(delivery, message, where, queues);
+        }
+    }
+
+    /** Rejects one message, if the link's other messages go elsewhere and the client can be told; else ends the link. */
+    private void refuse(Delivery delivery, AmqpException failure) {
+        if (address != null || delivery.remotelySettled() || Conditions.isUnauthorized(failure)) {
+            throw failure;
+        }
+        reject(delivery, Conditions.of(failure));
+        topUp();
+    }
+
+    private QueuePort[] route(Destination where, Message message) {
         if (where.topics != null) {
             where.topics.requireTopics(where.exchange, message);
         }
+        return publisher.route(where.exchange, message);
+    }
+
+    /** A message that arrived during an alarm. It is published afterwards even if the client has detached the link by then. */
+    private final class ParkedMessage implements AlarmGate.Parked {
+        private final Delivery delivery;
+        private final Message message;
+        private Destination where;
+        private QueuePort[] queues;
+
+        ParkedMessage(Delivery delivery, Message message, Destination where, QueuePort[] queues) {
+            this.delivery = delivery;
+            this.message = message;
+            this.where = where;
+            this.queues = queues;
+        }
+
+        @Override
+        public int footprint() {
+            return message.footprint();
+        }
+
+        @Override
+        public boolean tryPublish() {
+            try {
+                if (where.version != catalog.routingVersion()) {
+                    where = destination(where.name);
+                    queues = route(where, message);
+                }
+                if (gate.isAlarmFor(queues)) {
+                    return false;
+                }
+                send(delivery, message, where, queues);
+            } catch (AmqpException e) {
+                session.guard(PublishingLink.this, () -> refuse(delivery, e));
+            }
+            return true;
+        }
+    }
+
+    private void send(Delivery delivery, Message message, Destination where, QueuePort[] queues) {
         boolean settled = delivery.remotelySettled();
         counters.published(!settled, message.body().length);
-        QueuePort[] queues = publisher.route(where.exchange, message);
         session.connection().flow().publishing(message, queues);
         if (vhost.isTraced()) {
             session.connection().firehose(session.number()).published(message, Publisher.names(queues));
         }
-        if (!Publisher.count(counters, where.exchange, queues, !settled)) {
-            settle(delivery, isReply(where.exchange, message) ? Accepted.getInstance() : Released.getInstance());
+        if (queues.length == 0 && ReplyAddresses.isReply(where.exchange, message)) {
+            reply(delivery, where.exchange, message);
+        } else if (!Publisher.count(counters, where.exchange, queues, !settled)) {
+            settle(delivery, Released.getInstance());
             requireQueue();
-            return;
-        }
-        if (settled) {
+        } else if (settled) {
             delivery.settle();
             publisher.send(message, queues);
         } else {
             unconfirmed++;
             publisher.send(message, queues, 0, unconfirmed, (publication, outcome) -> onOutcome(delivery, outcome));
         }
+        topUp();
     }
 
     /**
@@ -222,22 +297,20 @@ final class PublishingLink implements LinkMachine {
         return lastHeader;
     }
 
-    /** Sends a message to whoever waits for direct replies there. Returns whether somebody does. */
-    private boolean isReply(ExchangeRecord exchange, Message message) {
-        var replies = session.connection().context().broker().replies();
-        boolean waits =
-                exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE) && replies.isOpen(message.routingKeyText());
-        if (waits) {
-            replies.deliver(session.loop(), message);
-        }
-        return waits;
+    /** Sends a direct reply, which is accepted if its requester is still there, on whichever node. */
+    private void reply(Delivery delivery, ExchangeRecord exchange, Message message) {
+        ReplyAddresses replies = session.connection().context().broker().replies();
+        replies.deliver(session.loop(), message, session.<Boolean>guarded(this, reached -> {
+            ReplyAddresses.count(counters, exchange, reached, !delivery.remotelySettled());
+            settle(delivery, reached ? Accepted.getInstance() : Released.getInstance());
+        }));
     }
 
     private void requireOwnName(@Nullable String userId) {
         User user = session.connection().user();
         if (userId != null && !userId.equals(user.name()) && !user.tags().contains(User.IMPERSONATOR)) {
-            throw new AmqpException(
-                    ReplyCode.ACCESS_REFUSED,
+            throw new ConditionException(
+                    AmqpError.UNAUTHORIZED_ACCESS,
                     "user_id property set to '" + userId + "' but authenticated user was '" + user.name() + "'");
         }
     }
@@ -249,7 +322,9 @@ final class PublishingLink implements LinkMachine {
             return known;
         }
         ExchangeRecord exchange = vhost.requireExchange(name);
-        Authorization.requirePublishable(exchange);
+        if (exchange.internal()) {
+            throw new ConditionException(AmqpError.UNAUTHORIZED_ACCESS, "cannot publish to internal " + exchange);
+        }
         Authorization authorization = session.connection().authorization();
         authorization.requireExchange(Operation.WRITE, exchange.name());
         Destination found = new Destination(
@@ -286,15 +361,17 @@ final class PublishingLink implements LinkMachine {
         session.connection().flushLater();
     }
 
-    private static void reject(Delivery delivery, ErrorCondition why) {
+    private void reject(Delivery delivery, ErrorCondition why) {
         Rejected rejected = new Rejected();
         rejected.setError(why);
         settle(delivery, rejected);
     }
 
-    private static void settle(Delivery delivery, DeliveryState outcome) {
-        delivery.disposition(outcome);
-        delivery.settle();
+    private void settle(Delivery delivery, DeliveryState outcome) {
+        if (!closed) {
+            delivery.disposition(outcome);
+            delivery.settle();
+        }
     }
 
     /** Lets more come when half of it has, unless the broker is behind with what came. */

@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp10;
 
 import io.netty.buffer.ByteBuf;
+import org.apache.qpid.proton.amqp.messaging.Released;
 import org.apache.qpid.proton.engine.Delivery;
 import org.apache.qpid.proton.engine.Link;
 import org.apache.qpid.proton.engine.Sender;
@@ -13,24 +14,35 @@ record RefusedLink(SessionMachine session, Link link) implements LinkMachine {
 
     /**
      * Lets another link have its name, though the client has not answered its end: its handle stays taken until then. Returns
-     * false while deliveries wait that the client is to get before it is told.
+     * false while deliveries wait that the client is to get before it is told, or while the client is in the middle of a message.
      */
     boolean freeName() {
-        boolean told = !(link instanceof Sender) || link.getQueued() == 0;
-        if (told) {
+        Delivery current = link.current();
+        boolean idle = link instanceof Sender ? link.getQueued() == 0 : current == null || !isArriving(current);
+        if (idle) {
             link.free();
         }
-        return told;
+        return idle;
     }
 
-    /** It was on its way. */
+    /** Proton forgets a settled delivery, and then fails on its next frame. */
+    private static boolean isArriving(Delivery delivery) {
+        return delivery.isPartial() && !delivery.isAborted();
+    }
+
+    /** The delivery was in flight. A message from the client is released: without an outcome it would look accepted. */
     @Override
     public void onDelivery(Delivery delivery, ByteBuf payload) {
-        delivery.settle();
+        if (link instanceof Sender) {
+            delivery.settle();
+        } else if (!isArriving(delivery)) {
+            delivery.disposition(Released.getInstance());
+            delivery.settle();
+        }
     }
 
     @Override
-    public void onDetach() {
+    public void onDetach(boolean closed) {
         session.remove(this);
     }
 }

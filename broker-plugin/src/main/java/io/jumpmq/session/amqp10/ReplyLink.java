@@ -24,7 +24,7 @@ final class ReplyLink implements LinkMachine {
         this.address =
                 addresses.open(GeneratedNames.with(""), session.loop(), session.<Message>guarded(this, this::onReply));
         source.setAddress(Address.ofQueue(address));
-        this.responses = new ResponseLink(session, link);
+        this.responses = new ResponseLink(session, link, Termini.source(source, Termini.VOLATILE_QUEUE));
     }
 
     private void onReply(Message reply) {

@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import org.apache.qpid.proton.amqp.UnsignedLong;
 import org.apache.qpid.proton.amqp.messaging.Accepted;
+import org.apache.qpid.proton.amqp.messaging.Target;
 import org.apache.qpid.proton.amqp.transport.ReceiverSettleMode;
 import org.apache.qpid.proton.engine.Delivery;
 import org.apache.qpid.proton.engine.Receiver;
@@ -25,15 +26,16 @@ final class RequestLink implements LinkMachine {
     private boolean busy;
     private boolean closed;
 
-    RequestLink(SessionMachine session, Receiver link) {
+    RequestLink(SessionMachine session, Receiver link, Target target) {
         this.session = session;
         this.link = link;
         OpenConnection connection = session.connection();
-        this.node = new ManagementNode(connection.context(), connection.vhost(), connection.user());
+        this.node = new ManagementNode(
+                connection.context(), connection.vhost(), connection.user(), connection::recheckPermissions);
         this.assembly = new Assembly(connection.machine());
         link.setSource(link.getRemoteSource());
-        link.setTarget(link.getRemoteTarget());
-        link.setProperties(link.getRemoteProperties());
+        link.setTarget(Termini.target(target));
+        Termini.confirmPairing(link);
         link.setSenderSettleMode(link.getRemoteSenderSettleMode());
         link.setReceiverSettleMode(ReceiverSettleMode.FIRST);
         link.setMaxMessageSize(UnsignedLong.valueOf(connection.machine().largestMessage()));
@@ -53,10 +55,6 @@ final class RequestLink implements LinkMachine {
 
     @Override
     public void onDelivery(Delivery delivery, ByteBuf payload) {
-        if (link.current() != delivery) {
-            delivery.settle();
-            return;
-        }
         ByteBuf request = assembly.add(delivery, payload);
         if (request != null || delivery.isAborted()) {
             link.advance();

@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp10;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import org.apache.qpid.proton.amqp.messaging.Source;
 import org.apache.qpid.proton.amqp.transport.ReceiverSettleMode;
 import org.apache.qpid.proton.amqp.transport.SenderSettleMode;
 import org.apache.qpid.proton.codec.ReadableBuffer;
@@ -18,12 +19,11 @@ final class ResponseLink implements LinkMachine {
 
     private record Waiting(ByteBuffer message, Runnable sent) {}
 
-    ResponseLink(SessionMachine session, Sender link) {
+    ResponseLink(SessionMachine session, Sender link, Source source) {
         this.session = session;
         this.link = link;
-        link.setSource(link.getRemoteSource());
+        link.setSource(source);
         link.setTarget(link.getRemoteTarget());
-        link.setProperties(link.getRemoteProperties());
         link.setSenderSettleMode(SenderSettleMode.SETTLED);
         link.setReceiverSettleMode(ReceiverSettleMode.FIRST);
         link.open();
@@ -39,8 +39,14 @@ final class ResponseLink implements LinkMachine {
         return link;
     }
 
-    /** @param sent run when the message is on its way */
+    /**
+     * Sends a message as soon as there is credit.
+     *
+     * @param sent run when the message is on its way
+     * @throws io.jumpmq.value.AmqpException CONTENT_TOO_LARGE when the client does not accept a message of this size
+     */
     void send(ByteBuffer message, Runnable sent) {
+        MaxMessageSize.of(link).require(message.remaining(), "a response");
         waiting.add(new Waiting(message, sent));
         onFlow();
     }

@@ -21,12 +21,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.apache.qpid.proton.amqp.transport.Attach;
+import org.apache.qpid.proton.amqp.transport.Disposition;
 import org.apache.qpid.proton.amqp.transport.ErrorCondition;
 import org.apache.qpid.proton.amqp.transport.Role;
 import org.apache.qpid.proton.amqp.transport.SessionError;
 import org.apache.qpid.proton.engine.Link;
 import org.apache.qpid.proton.engine.Sender;
 import org.apache.qpid.proton.engine.Session;
+import org.jspecify.annotations.Nullable;
 
 /** One session of a connection: its links, and what waits to be sent over them. Belongs to its connection's loop. */
 final class SessionMachine {
@@ -106,7 +108,7 @@ final class SessionMachine {
         }
     }
 
-    /** Does something for one link: a mistake met there ends that alone. */
+    /** Does something for one link: a mistake met there ends that alone, but a missing permission ends the session. */
     void guard(LinkMachine link, Runnable action) {
         try {
             action.run();
@@ -125,10 +127,31 @@ final class SessionMachine {
         session.setCondition(Conditions.of(failure));
         session.close();
         close(() -> {});
+        connection.flushLater();
     }
 
     private void fail(LinkMachine link, AmqpException failure) {
-        end(link, Conditions.of(failure));
+        if (!links.contains(link)) {
+            log(link.link(), failure.getMessage());
+        } else if (endsSession(failure)) {
+            fail(failure);
+        } else {
+            end(link, Conditions.of(failure));
+        }
+    }
+
+    /** A missing permission does, as in RabbitMQ, whose clients expect it. */
+    private static boolean endsSession(AmqpException failure) {
+        return failure.reply() == ReplyCode.ACCESS_REFUSED;
+    }
+
+    private void log(Link link, @Nullable String failure) {
+        connection.context().listener().channelFailed(number, "link '" + link.getName() + "': " + failure);
+    }
+
+    /** Ends the session if the user may no longer have one of its links. */
+    void recheckPermissions() {
+        guard(() -> links.forEach(LinkMachine::requirePermitted));
     }
 
     /** Ends one link, and tells its client why. */
@@ -141,7 +164,7 @@ final class SessionMachine {
 
     /** Ends a link, or lets it not begin: then it is told so by an attach that leads nowhere. */
     private void refuse(Link link, ErrorCondition why) {
-        connection.context().listener().channelFailed(number, "link '" + link.getName() + "': " + why.getDescription());
+        log(link, why.getDescription());
         links.add(new RefusedLink(this, link));
         link.setCondition(why);
         link.open();
@@ -190,12 +213,14 @@ final class SessionMachine {
         orRefuse(
                 link,
                 () -> declarations.before(
-                        link, failure -> refuseToAttach(link, failure), () -> orRefuse(link, () -> attach(link))));
+                        link,
+                        failure -> refuseToAttach(link, failure),
+                        subscription -> orRefuse(link, () -> attach(link, subscription))));
     }
 
-    private void attach(Link link) {
+    private void attach(Link link, @Nullable String subscription) {
         if (isOpen()) {
-            LinkMachine machine = Links.attach(this, link);
+            LinkMachine machine = Links.attach(this, link, subscription);
             link.setContext(machine);
             links.add(machine);
         }
@@ -210,7 +235,12 @@ final class SessionMachine {
     }
 
     private void refuseToAttach(Link link, AmqpException e) {
-        if (isOpen()) {
+        if (!isOpen()) {
+            return;
+        }
+        if (endsSession(e)) {
+            fail(e);
+        } else {
             link.setSource(null);
             link.setTarget(null);
             refuse(link, Conditions.of(e));
@@ -218,10 +248,14 @@ final class SessionMachine {
     }
 
     /** A client has left a link; that is answered when what it held is back. */
-    void detached(LinkMachine machine) {
+    void detached(LinkMachine machine, boolean closed) {
         links.remove(machine);
         machine.close(connection.awaited(() -> {
-            machine.link().close();
+            if (closed) {
+                machine.link().close();
+            } else {
+                machine.link().detach();
+            }
             machine.link().free();
         }));
     }
@@ -238,6 +272,18 @@ final class SessionMachine {
 
     void onTick(long nowMillis) {
         List.copyOf(links).forEach(link -> guard(link, () -> link.onTick(nowMillis)));
+    }
+
+    /**
+     * How many transfers the client may send while its connection's {@link AlarmGate} is closed. A message that has begun is
+     * completed, frame by frame, because half of it would keep a memory alarm up. A session that only manages is not limited.
+     */
+    int windowDuringAlarm() {
+        List<PublishingLink> publishing = links(PublishingLink.class);
+        if (publishing.isEmpty() && !links(RequestLink.class).isEmpty()) {
+            return SessionFlow.UNLIMITED;
+        }
+        return publishing.stream().anyMatch(PublishingLink::isReceiving) ? 1 : 0;
     }
 
     // Deliveries.
@@ -258,9 +304,14 @@ final class SessionMachine {
                 && !waiting.isEmpty()
                 && session.getOutgoingBytes() < MAX_OUTGOING_BYTES
                 && connection.machine().mayDeliver(waiting.element().footprint())) {
-            window -= connection.transfers(waiting.element().footprint());
-            waiting.element().write();
-            waiting.remove();
+            ConsumingLink.Waiting next = waiting.element();
+            try {
+                next.write();
+                waiting.remove();
+                window -= connection.transfers(next.footprint());
+            } catch (AmqpException e) {
+                fail(next.link(), e); // This returns the delivery to its queue.
+            }
             wrote = true;
         }
         return wrote && !waiting.isEmpty();
@@ -289,6 +340,15 @@ final class SessionMachine {
             queue.settle(loop(), Settlement.ACK, delivery);
         } else {
             returns.add(queue, how, delivery);
+        }
+    }
+
+    /** A disposition that proton was not shown: see {@link SentDeliveries}. */
+    void onDisposition(SentDeliveries.Top delivery, Disposition disposition) {
+        for (ConsumingLink link : links(ConsumingLink.class)) {
+            if (link.link().getName().equals(delivery.linkName())) {
+                guard(link, () -> link.onDisposition(delivery.tag(), disposition));
+            }
         }
     }
 

@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp10;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.QueuePlacement;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
@@ -74,8 +75,14 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
 
     /** A node that keeps nothing, with a queue. */
     static SimulatedNode node(Simulation simulation, String queue) throws IOException {
+        return node(simulation, queue, QueuePlacement.HERE);
+    }
+
+    static SimulatedNode node(Simulation simulation, String queue, QueuePlacement placement) throws IOException {
         SimulatedNode node = new SimulatedNode(
-                simulation, new NodeStorage.Volatile(), new SimulatedNode.Shape(2, Long.MAX_VALUE, 1 << 30));
+                simulation,
+                new NodeStorage.Volatile(),
+                new SimulatedNode.Shape(2, Long.MAX_VALUE, 1 << 30, loops -> placement));
         Command declare = new Command.DeclareQueue(
                 SimulatedNode.VHOST,
                 queue,

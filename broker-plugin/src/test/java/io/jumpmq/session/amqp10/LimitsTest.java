@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
 import org.apache.qpid.proton.amqp.Binary;
+import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
 import org.apache.qpid.proton.amqp.messaging.Rejected;
 import org.apache.qpid.proton.amqp.transport.Attach;
@@ -180,7 +181,10 @@ class LimitsTest {
         FrameClient other = new FrameClient(node, 2, ConnectionSettings.DEFAULT);
         other.say(FrameClient.opening(with));
         node.settle();
-        expect(other.hear(Close.class).getError(), condition, text);
+        List<Object> said = other.hear().stream().map(FrameCodec.Frame::body).toList();
+        assertThat(((Open) said.get(said.size() - 2)).getProperties().get(Symbol.valueOf("version")))
+                .isEqualTo("4.2.0");
+        expect(((Close) said.get(said.size() - 1)).getError(), condition, text);
         assertThat(other.isClosed()).isTrue();
     }
 
@@ -241,24 +245,6 @@ class LimitsTest {
         }
         node.settle();
         assertThat(client.hear(Flow.class).getLinkCredit().intValue()).isEqualTo(PublishingLink.MAX_CREDIT);
-    }
-
-    @Test
-    void duringAnAlarmWhoPublishesWaitsAndWhoConsumesDoesNot() {
-        FrameClient consumer = connect(2, ConnectionSettings.DEFAULT);
-        client.say(FrameClient.publisher(0, "/queues/" + QUEUE));
-        node.broker().memory().limit(0);
-        client.say(0, transfer(0, false), EMPTY_BODY);
-        client.say(0, transfer(1, false), EMPTY_BODY);
-        consumer.say(FrameClient.consumer(0, QUEUE, false));
-        node.settle();
-        consumer.hear(Attach.class);
-        assertThat(client.pauseMillis()).isPositive();
-        assertThat(node.vhost().requireQueue(QUEUE).port().figures().ready()).isEqualTo(1);
-        node.broker().memory().limit(1 << 30);
-        assertThat(client.pauseMillis()).isZero();
-        node.settle();
-        assertThat(node.vhost().requireQueue(QUEUE).port().figures().ready()).isEqualTo(2);
     }
 
     private void pass(FrameClient who, long millis) {

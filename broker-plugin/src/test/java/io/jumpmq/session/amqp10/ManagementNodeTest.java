@@ -80,7 +80,8 @@ class ManagementNodeTest {
         return new ManagementNode(
                 context,
                 node.vhost(),
-                Objects.requireNonNull(node.broker().catalog().user("guest")));
+                Objects.requireNonNull(node.broker().catalog().user("guest")),
+                () -> {});
     }
 
     @AfterEach

@@ -17,7 +17,7 @@ import java.util.Objects;
 import org.apache.qpid.proton.amqp.Binary;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
 import org.apache.qpid.proton.amqp.transport.Close;
-import org.apache.qpid.proton.amqp.transport.Detach;
+import org.apache.qpid.proton.amqp.transport.End;
 import org.apache.qpid.proton.amqp.transport.Flow;
 import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,7 +56,7 @@ class OversightTest {
     }
 
     private void expectRefused(String what) {
-        var error = client.hear(Detach.class).getError();
+        var error = client.hear(End.class).getError();
         assertThat(error.getCondition().toString()).isEqualTo("amqp:unauthorized-access");
         assertThat(error.getDescription()).isEqualTo("access to " + what + " in vhost '/' refused for user 'guest'");
         assertThat(client.isClosed()).isFalse();
@@ -68,13 +68,16 @@ class OversightTest {
         client.say(FrameClient.publisher(0, "/exchanges/amq.direct/key"));
         node.settle();
         expectRefused("exchange 'amq.direct'");
+        client.say(new End());
+        node.settle();
+        client.say(FrameClient.begin(10));
         client.say(FrameClient.consumer(1, QUEUE, false));
         node.settle();
         expectRefused("queue 'q'");
     }
 
     @Test
-    void aPermissionThatIsWithdrawnEndsTheLinkWithItsNextMessage() {
+    void aPermissionThatIsWithdrawnEndsTheSessionWithItsNextMessage() {
         client.say(FrameClient.publisher(0, "/queues/" + QUEUE));
         publish(0);
         permit("other", "");

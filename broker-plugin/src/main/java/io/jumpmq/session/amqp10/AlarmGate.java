@@ -1,0 +1,131 @@
+package io.jumpmq.session.amqp10;
+
+import io.jumpmq.broker.ConnectionMemory;
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.session.PublisherFlow;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Stops a connection's publishing during an alarm while the connection is still read, so that its consumers can end the alarm.
+ * Sessions shut their incoming windows while the gate is closed. Messages that were in flight are parked here, and published in
+ * order when the alarm ends.
+ *
+ * <p>On a single node the gate closes with the alarm. In a cluster it closes when a message is parked, because only its route tells
+ * which nodes a message needs. Belongs to its connection's loop.
+ */
+final class AlarmGate {
+    /** With more parked than this, or when the node has no memory for more, the connection is not read until the alarm ends. */
+    static final long MAX_PARKED_BYTES = 16 << 20;
+
+    /** A message that waits for an alarm to end. */
+    interface Parked {
+        int footprint();
+
+        /** Returns false if an alarm still blocks the message. */
+        boolean tryPublish();
+    }
+
+    private final OpenConnection connection;
+    private final ConnectionMemory memory;
+    private final ConnectionMemory.Share share;
+    private final Runnable onAlarmChange = this::update;
+    private final ArrayDeque<Parked> parked = new ArrayDeque<>();
+    private final List<Runnable> whenEmpty = new ArrayList<>();
+    private long parkedBytes;
+
+    AlarmGate(OpenConnection connection) {
+        this.connection = connection;
+        this.memory = connection.context().broker().memory().connections();
+        this.share = memory.open();
+    }
+
+    /** The connection has opened. */
+    void start() {
+        connection.flow().look();
+        if (isSingleNode()) {
+            connection.machine().alarms().add(connection.context(), onAlarmChange);
+        }
+    }
+
+    /** The connection has ended. Parked messages are dropped; none of them has been accepted. */
+    void stop() {
+        connection.machine().alarms().remove(connection.context(), onAlarmChange);
+        parked.clear();
+        whenEmpty.clear();
+        share.park(0);
+    }
+
+    private boolean isSingleNode() {
+        return !connection.context().broker().isClustered();
+    }
+
+    boolean isClosed() {
+        return !parked.isEmpty() || (connection.flow().isAlarmHere() && isSingleNode());
+    }
+
+    boolean isAlarmFor(QueuePort[] queues) {
+        return !connection.flow().alarmFor(queues).isEmpty();
+    }
+
+    /** Whether a new message for these queues has to be parked: for an alarm, or behind earlier messages. */
+    boolean blocks(QueuePort[] queues) {
+        return !parked.isEmpty() || isAlarmFor(queues);
+    }
+
+    void park(Parked message) {
+        if (parked.isEmpty()) {
+            retryLater();
+        }
+        parked.add(message);
+        count(message.footprint());
+        if (parkedBytes > MAX_PARKED_BYTES || !memory.mayPark()) {
+            afterParked(() -> {});
+        }
+    }
+
+    /** Runs something once nothing is parked. The connection decodes nothing until then. */
+    void afterParked(Runnable then) {
+        if (parked.isEmpty()) {
+            then.run();
+        } else {
+            whenEmpty.add(connection.awaited(then));
+        }
+    }
+
+    private void count(long bytes) {
+        parkedBytes += bytes;
+        share.park(parkedBytes);
+    }
+
+    /** Reads the node's alarm again, and has the sessions' windows follow it. */
+    void update() {
+        connection.flow().look();
+        connection.flushLater();
+    }
+
+    private void retryLater() {
+        connection
+                .context()
+                .loop()
+                .schedule(() -> connection.machine().guard(this::retry), PublisherFlow.CONGESTED_MILLIS);
+    }
+
+    private void retry() {
+        if (!connection.isOpen()) {
+            return;
+        }
+        update();
+        while (!parked.isEmpty() && parked.element().tryPublish()) {
+            count(-parked.remove().footprint());
+        }
+        if (!parked.isEmpty()) {
+            retryLater();
+            return;
+        }
+        List<Runnable> due = List.copyOf(whenEmpty);
+        whenEmpty.clear();
+        due.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,133 @@
+package io.jumpmq.session.amqp10;
+
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Set;
+import org.apache.qpid.proton.amqp.DescribedType;
+import org.apache.qpid.proton.amqp.Symbol;
+import org.apache.qpid.proton.amqp.UnsignedLong;
+import org.apache.qpid.proton.amqp.messaging.DeleteOnClose;
+import org.apache.qpid.proton.amqp.messaging.Source;
+import org.apache.qpid.proton.amqp.messaging.Target;
+import org.apache.qpid.proton.amqp.messaging.Terminus;
+import org.apache.qpid.proton.amqp.messaging.TerminusDurability;
+import org.apache.qpid.proton.amqp.messaging.TerminusExpiryPolicy;
+import org.apache.qpid.proton.engine.Link;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The broker's end of a link (part 3, section 3.5). The answer to an attach is built from what is in force, never copied from the
+ * request. Few clients read that answer, so a request is refused where the difference would cost the client messages.
+ */
+final class Termini {
+    // Capabilities.
+    static final Symbol QUEUE = Symbol.valueOf("queue");
+    static final Symbol TOPIC = Symbol.valueOf("topic");
+    static final Symbol TEMPORARY_QUEUE = Symbol.valueOf("temporary-queue");
+    static final Symbol VOLATILE_QUEUE = Symbol.valueOf("rabbitmq:volatile-queue");
+    private static final Symbol SHARED = Symbol.valueOf("shared");
+
+    private static final Symbol MOVE = Symbol.valueOf("move");
+    private static final Symbol COPY = Symbol.valueOf("copy");
+    private static final Symbol LIFETIME_POLICY = Symbol.valueOf("lifetime-policy");
+    private static final Symbol PAIRED = Symbol.valueOf("paired");
+
+    /** The descriptors of the JMS filters, whose clients assume that they are applied. */
+    private static final Set<Object> JMS_FILTERS = Set.of(
+            Symbol.valueOf("apache.org:no-local-filter:list"),
+            UnsignedLong.valueOf(0x0000_468c_0000_0003L),
+            Symbol.valueOf("apache.org:selector-filter:string"),
+            UnsignedLong.valueOf(0x0000_468c_0000_0004L));
+
+    private Termini() {}
+
+    /**
+     * Checks a source before anything is declared for it.
+     *
+     * @throws AmqpException NOT_IMPLEMENTED for a browser, a JMS filter, and a durable or shared subscription to an exchange
+     */
+    static void requireSupported(Source asked) {
+        boolean subscribes = isSubscription(asked);
+        boolean copies = asked.getDistributionMode() != null && !MOVE.equals(asked.getDistributionMode());
+        boolean outlivesLink =
+                asked.getDurable() != TerminusDurability.NONE || asked.getExpiryPolicy() == TerminusExpiryPolicy.NEVER;
+        if ((subscribes || copies) && (outlivesLink || has(asked, SHARED))) {
+            throw unsupported("durable and shared subscriptions to '" + asked.getAddress()
+                    + "' are not supported: a subscription belongs to one link and ends with it."
+                    + " Bind a durable queue to an exchange and consume from /queues/QUEUE");
+        } else if (copies && !subscribes) {
+            throw unsupported("distribution-mode '" + asked.getDistributionMode()
+                    + "' (browsing) is not supported: a link removes the messages that it receives."
+                    + " To inspect a queue, get and requeue its messages in the management UI or HTTP API");
+        }
+        Map<?, ?> filters = asked.getFilter();
+        if (filters != null && filters.values().stream().anyMatch(Termini::isJmsFilter)) {
+            throw unsupported("message selectors and no-local are not supported: the link would consume every message."
+                    + " Route the wanted messages to a queue of their own, for example with a headers exchange");
+        }
+    }
+
+    /** Whether a source names an exchange, of whose messages each link gets copies of its own. */
+    static boolean isSubscription(Source source) {
+        return Address.boundBy(source.getAddress()) != null;
+    }
+
+    private static boolean isJmsFilter(@Nullable Object filter) {
+        return filter instanceof DescribedType described
+                && described.getDescriptor() != null
+                && JMS_FILTERS.contains(described.getDescriptor())
+                && !"".equals(described.getDescribed()); // An empty selector selects everything.
+    }
+
+    private static AmqpException unsupported(String text) {
+        return new AmqpException(ReplyCode.NOT_IMPLEMENTED, text);
+    }
+
+    static boolean has(Terminus terminus, Symbol capability) {
+        return terminus.getCapabilities() != null
+                && Arrays.asList(terminus.getCapabilities()).contains(capability);
+    }
+
+    /**
+     * The source in force: it has no filter, and removes what it delivers unless it is a subscription.
+     *
+     * @param capabilities those of its node; the answer names the ones that the client asked for
+     */
+    static Source source(Source asked, Symbol... capabilities) {
+        Source source = answer(asked, new Source(), capabilities);
+        source.setDistributionMode(isSubscription(asked) ? COPY : MOVE);
+        return source;
+    }
+
+    /** The target in force; see {@link #source}. */
+    static Target target(Target asked, Symbol... capabilities) {
+        return answer(asked, new Target(), capabilities);
+    }
+
+    /** No state of a terminus outlives its link, and neither does a dynamic node. */
+    private static <T extends Terminus> T answer(T asked, T answer, Symbol[] capabilities) {
+        answer.setAddress(asked.getAddress());
+        answer.setExpiryPolicy(TerminusExpiryPolicy.LINK_DETACH);
+        if (asked.getDynamic()) {
+            answer.setDynamic(true);
+            answer.setDynamicNodeProperties(Map.of(LIFETIME_POLICY, DeleteOnClose.getInstance()));
+        }
+        Symbol[] agreed = Arrays.stream(capabilities)
+                .filter(capability -> has(asked, capability))
+                .toArray(Symbol[]::new);
+        if (agreed.length > 0) {
+            answer.setCapabilities(agreed);
+        }
+        return answer;
+    }
+
+    /** Confirms that a link of the management node is one of a pair, which is the only link property that the node follows. */
+    static void confirmPairing(Link link) {
+        Map<Symbol, Object> asked = link.getRemoteProperties();
+        if (asked != null && Boolean.TRUE.equals(asked.get(PAIRED))) {
+            link.setProperties(Map.of(PAIRED, true));
+        }
+    }
+}

@@ -1,0 +1,199 @@
+package io.jumpmq.session.amqp10;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.QueuePlacement;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.security.Permission;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.simulation.Simulation;
+import io.jumpmq.value.FieldTable;
+import java.util.Arrays;
+import org.apache.qpid.proton.amqp.messaging.Accepted;
+import org.apache.qpid.proton.amqp.messaging.AmqpValue;
+import org.apache.qpid.proton.amqp.transport.Begin;
+import org.apache.qpid.proton.amqp.transport.Close;
+import org.apache.qpid.proton.amqp.transport.Detach;
+import org.apache.qpid.proton.amqp.transport.Disposition;
+import org.apache.qpid.proton.amqp.transport.End;
+import org.apache.qpid.proton.amqp.transport.Flow;
+import org.apache.qpid.proton.amqp.transport.Transfer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** During an alarm nothing that is published is routed or accepted, and the rest of the connection keeps working. */
+class AlarmTest {
+    private Conversation talk;
+
+    @BeforeEach
+    void connect() throws Exception {
+        talk = new Conversation();
+    }
+
+    private void raiseAlarm() {
+        talk.node.broker().memory().limit(0);
+        talk.pause();
+    }
+
+    private void clearAlarm() {
+        talk.node.broker().memory().limit(1 << 30);
+        talk.pause();
+    }
+
+    private int window() {
+        return talk.last(Flow.class).getIncomingWindow().intValue();
+    }
+
+    @Test
+    void anIdleSessionsWindowShutsAndReopens() {
+        talk.fill(2);
+        raiseAlarm();
+        assertThat(window()).isZero();
+        assertThat(talk.last(Flow.class).getNextIncomingId().intValue()).isEqualTo(2);
+        talk.pause();
+        assertThat(talk.heard(Flow.class)).isEmpty();
+        clearAlarm();
+        assertThat(window()).isEqualTo(SessionFlow.UNLIMITED);
+    }
+
+    @Test
+    void aNewConnectionsFirstMessageWaits() {
+        raiseAlarm();
+        talk = new Conversation(talk.node, 2);
+        assertThat(talk.last(Begin.class).getIncomingWindow().intValue()).isZero();
+        talk.fill(0);
+        assertThat(window()).isZero();
+        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        assertThat(talk.heard(Disposition.class)).isEmpty();
+        talk.pause();
+        assertThat(talk.queue().ready()).isZero();
+        clearAlarm();
+        assertThat(talk.last(Disposition.class).getState()).isInstanceOf(Accepted.class);
+        assertThat(talk.queue().ready()).isEqualTo(1);
+    }
+
+    @Test
+    void inAClusterTheFirstMessageForTheNodeWaitsAndShutsTheWindow() throws Exception {
+        QueuePlacement clustered = (queue, site, here) -> here.get();
+        talk = new Conversation(FrameClient.node(Simulation.inOrder(0), Conversation.QUEUE, clustered), 1);
+        raiseAlarm();
+        talk.fill(0);
+        assertThat(window()).isEqualTo(SessionFlow.UNLIMITED);
+        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        assertThat(window()).isZero();
+        talk.pause();
+        assertThat(talk.queue().ready()).isZero();
+        clearAlarm();
+        assertThat(window()).isEqualTo(SessionFlow.UNLIMITED);
+        assertThat(talk.last(Disposition.class).getState()).isInstanceOf(Accepted.class);
+    }
+
+    @Test
+    void theSameConnectionDrainsAQueueAndItsOwnMessagesFollowInOrder() {
+        talk.fill(10);
+        raiseAlarm();
+        talk.publish(9, Conversation.message("first"));
+        talk.publish(9, Conversation.message("second"));
+        assertThat(talk.client.pauseMillis()).isZero();
+        talk.say(FrameClient.consumer(0, Conversation.QUEUE, false));
+        talk.grant(0, 100);
+        assertThat(talk.received()).hasSize(10);
+        talk.settle(0, 9, Accepted.getInstance());
+        assertThat(talk.queue().unacknowledged()).isZero();
+        talk.node.broker().memory().limit(1 << 30);
+        talk.publish(9, Conversation.message("third"));
+        talk.pause();
+        assertThat(talk.received().subList(10, 13))
+                .extracting(message -> ((AmqpValue) message.getBody()).getValue())
+                .containsExactly("first", "second", "third");
+    }
+
+    @Test
+    void aMessageThatHasBegunIsCompletedAndDoesNotCountTowardsTheAlarm() {
+        talk.fill(0);
+        byte[] message = Conversation.message("x".repeat(100_000));
+        Transfer transfer = talk.transfer(9);
+        transfer.setMore(true);
+        talk.say(0, transfer, Arrays.copyOf(message, 40_000));
+        raiseAlarm();
+        assertThat(window()).isEqualTo(1);
+        talk.say(0, transfer, Arrays.copyOfRange(message, 40_000, 80_000));
+        assertThat(window()).isEqualTo(1);
+        transfer.setMore(false);
+        talk.say(0, transfer, Arrays.copyOfRange(message, 80_000, message.length));
+        assertThat(window()).isZero();
+        assertThat(talk.node.broker().memory().heldBytes()).isZero();
+        clearAlarm();
+        assertThat(talk.queue().ready()).isEqualTo(1);
+    }
+
+    @Test
+    void aSessionThatOnlyManagesStaysOpen() {
+        raiseAlarm();
+        talk.attachManagement(0);
+        assertThat(window()).isEqualTo(SessionFlow.UNLIMITED);
+        talk.request(0, "DELETE", "/queues/q/messages");
+        assertThat(talk.received().get(0).getSubject()).isEqualTo("200");
+    }
+
+    @Test
+    void aClientThatIgnoresTheWindowIsNoLongerRead() {
+        talk.fill(0);
+        raiseAlarm();
+        byte[] message = Conversation.message("x".repeat(100_000));
+        int messages = (int) (AlarmGate.MAX_PARKED_BYTES / message.length) + 2;
+        for (int i = 0; i < messages; i++) {
+            talk.publish(9, message);
+        }
+        assertThat(talk.client.machine().isSuspended()).isTrue();
+        clearAlarm();
+        assertThat(talk.queue().ready()).isEqualTo(messages);
+    }
+
+    @Test
+    void aSettledMessageOutlivesItsLinkAndDelaysTheClose() {
+        talk.fill(0);
+        raiseAlarm();
+        Transfer settled = talk.transfer(9);
+        settled.setSettled(true);
+        talk.say(0, settled, Conversation.EMPTY_MESSAGE);
+        talk.detach(9, true);
+        assertThat(talk.heard(Detach.class)).hasSize(1);
+        talk.say(new End());
+        talk.say(new Close());
+        assertThat(talk.client.isClosed()).isFalse();
+        clearAlarm();
+        assertThat(talk.heard(Close.class)).hasSize(1);
+        assertThat(talk.queue().ready()).isEqualTo(1);
+    }
+
+    @Test
+    void aParkedMessageIsRoutedByTheCatalogAfterTheAlarm() {
+        talk.say(FrameClient.publisher(0, "/exchanges/amq.fanout"));
+        raiseAlarm();
+        talk.publish(0, Conversation.EMPTY_MESSAGE);
+        talk.administer(new Command.Bind(
+                SimulatedNode.VHOST,
+                "amq.fanout",
+                DestinationKind.QUEUE,
+                Conversation.QUEUE,
+                "",
+                FieldTable.EMPTY,
+                talk.node.broker().operator()));
+        clearAlarm();
+        assertThat(talk.last(Disposition.class).getState()).isInstanceOf(Accepted.class);
+        assertThat(talk.queue().ready()).isEqualTo(1);
+    }
+
+    @Test
+    void aParkedMessageWhosePermissionIsWithdrawnIsNotPublished() {
+        talk.fill(0);
+        raiseAlarm();
+        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        talk.administer(new Command.SetPermission(SimulatedNode.VHOST, "guest", Permission.of("", "", "")));
+        clearAlarm();
+        Conversation.expect(talk.last(End.class).getError(), "amqp:unauthorized-access", "amq.default");
+        assertThat(talk.queue().ready()).isZero();
+    }
+}

@@ -1,0 +1,74 @@
+package io.jumpmq.session.amqp10;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.value.FieldTable;
+import java.util.Map;
+import org.apache.qpid.proton.amqp.Symbol;
+import org.apache.qpid.proton.amqp.messaging.Modified;
+import org.apache.qpid.proton.amqp.messaging.Released;
+import org.apache.qpid.proton.amqp.transport.DeliveryState;
+import org.apache.qpid.proton.message.Message;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What a quorum queue's consumers are told about earlier deliveries, as in RabbitMQ 4.2. */
+class DeliveryCountTest {
+    private Conversation talk;
+
+    /** The first delivery from a quorum queue, whose dead letters go to "q", has arrived. */
+    @BeforeEach
+    void deliver() throws Exception {
+        talk = new Conversation();
+        FieldTable arguments = FieldTable.of(Map.of(
+                "x-queue-type",
+                "quorum",
+                "x-dead-letter-exchange",
+                "",
+                "x-dead-letter-routing-key",
+                Conversation.QUEUE));
+        talk.administer(new Command.DeclareQueue(
+                SimulatedNode.VHOST,
+                "quorum",
+                true,
+                false,
+                false,
+                arguments,
+                talk.node.broker().operator()));
+        talk.say(FrameClient.publisher(0, "/queues/quorum"));
+        talk.say(FrameClient.consumer(1, "quorum", false));
+        talk.say(FrameClient.consumer(2, Conversation.QUEUE, false));
+        talk.grant(1, 10);
+        talk.grant(2, 10);
+        talk.publish(0, Conversation.EMPTY_MESSAGE);
+    }
+
+    /** Settles the last delivery and returns the next. */
+    private Message after(DeliveryState outcome) {
+        int count = talk.received().size();
+        talk.settle(count - 1, count - 1, outcome);
+        return talk.received().get(count);
+    }
+
+    private static Modified failed() {
+        Modified modified = new Modified();
+        modified.setDeliveryFailed(true);
+        return modified;
+    }
+
+    private static void expectCounts(Message message, long returns, long failures) {
+        assertThat(message.getMessageAnnotations().getValue())
+                .containsEntry(Symbol.valueOf("x-delivery-count"), returns)
+                .containsEntry(Symbol.valueOf("x-acquired-count"), returns);
+        assertThat(message.getDeliveryCount()).isEqualTo(failures);
+    }
+
+    @Test
+    void theAnnotationCountsReturnsAndTheHeaderFailures() {
+        expectCounts(after(Released.getInstance()), 1, 0);
+        expectCounts(after(new Modified()), 2, 0);
+        expectCounts(after(failed()), 3, 1);
+    }
+}
