@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clients of AMQP 1.0 as applications use them: RabbitMQ's own for version 4, and JMS. */
-@JumpMqOnly("RabbitMQ 3.10 has neither the management node nor these addresses")
 class Amqp10ClientsTest {
     private static final int PATIENCE_SECONDS = 10;
 
@@ -109,6 +108,7 @@ class Amqp10ClientsTest {
     }
 
     @Test
+    @JumpMqOnly("with RabbitMQ 4.2 this request times out")
     void aRequesterGetsDirectReplies() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         try (Environment environment = new AmqpEnvironmentBuilder().build();
@@ -160,6 +160,7 @@ class Amqp10ClientsTest {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ 4.2 accepts these links and ignores what they ask for")
     void jmsBrowsersSelectorsAndDurableSubscriptionsAreRefused() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         broker.publish(queue, "kept");
@@ -177,6 +178,7 @@ class Amqp10ClientsTest {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ refuses transactions with another text")
     void jmsSendsReceivesAndBrowsesNothingItShouldNot() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         JmsConnectionFactory jms = jms();

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What messages of AMQP 1.0 say counts as much as what those of 0-9-1 say: for rings, other exchanges and queues. */
-@JumpMqOnly("RabbitMQ has AMQP 1.0 in a plugin before version 4, with other addresses")
 class Amqp10MessagesTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -68,6 +67,7 @@ class Amqp10MessagesTest {
 
     @Test
     @SuppressWarnings("JavaUtilDate") // The client knows no other time.
+    @JumpMqOnly("RabbitMQ hashes a UUID message id differently in the two protocols")
     void ringsHashTheSamePropertiesInBothProtocols() throws Exception {
         expectSameQueues(
                 Map.of("hash-header", "customer"),
@@ -149,6 +149,7 @@ class Amqp10MessagesTest {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ 4.2 has no x-acquired-count")
     void whatAConsumerNotesOnAMessageStaysOnItInAQuorumQueue() throws Exception {
         String dead = broker.queue();
         String queue = broker.newQueueName();

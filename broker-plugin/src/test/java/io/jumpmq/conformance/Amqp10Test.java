@@ -32,7 +32,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Links of AMQP 1.0, by a client that leaves nothing to chance, beside clients of 0-9-1. */
-@JumpMqOnly("RabbitMQ has AMQP 1.0 in a plugin before version 4, with other addresses")
 class Amqp10Test {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -212,6 +211,7 @@ class Amqp10Test {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ 4.2 also counts released deliveries towards the limit")
     void onlyFailuresCountTowardsADeliveryLimit() throws Exception {
         String queue = broker.newQueueName();
         broker.channel()
@@ -230,6 +230,7 @@ class Amqp10Test {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ answers amqp:internal-error")
     void anExclusiveConsumerHasItsQueueForItselfInBothProtocols() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         broker.channel().basicConsume(queue, true, "alone", false, true, null, new Inbox(broker.channel()));
@@ -306,6 +307,7 @@ class Amqp10Test {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ gives no description")
     void aDeletedQueueEndsItsLinksWithAReason() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         CompletableFuture<ClientException> consumer = new CompletableFuture<>();
@@ -331,6 +333,7 @@ class Amqp10Test {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ has other error texts")
     void aLinkThatMayNotBeIsRefusedAndItsSessionGoesOn() throws Exception {
         Sender good = sender("/queues/" + broker.sharedQueue(Map.of()));
         expectRefused("amqp:not-found", "no queue 'none' in vhost '/'", () -> receiver("none", 1));
@@ -342,6 +345,7 @@ class Amqp10Test {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ does not limit routing keys in AMQP 1.0")
     void aRoutingKeyHasUpTo255Bytes() throws Exception {
         String exchange = broker.exchange("fanout");
         String queue = broker.bound(exchange, "");
@@ -384,6 +388,7 @@ class Amqp10Test {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ closes the socket without a reason")
     void theHostNameMayNameAVirtualHost() {
         assertThatThrownBy(() -> connect(new ConnectionOptions().virtualHost("vhost:none"))
                         .openSession()
@@ -393,6 +398,7 @@ class Amqp10Test {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ has another product name and version")
     void theServerTellsWhatItIs() throws Exception {
         assertThat(connection.properties()).containsEntry("product", "JumpMQ").containsEntry("version", "4.2.0");
         assertThat(connection.offeredCapabilities()).contains("LINK_PAIR_V1_0", "ANONYMOUS-RELAY");
