@@ -246,7 +246,7 @@ const scenarios = {
       assert.strictEqual(await green.getAttribute('aria-invalid'), 'true');
       assert.ok(await apply.isDisabled(), `“${wrong}” can be applied`);
       await green.blur();
-      await page.waitForResponse(response => response.url().includes('/uniformity'));
+      await page.waitForResponse(response => response.url().endsWith('/nodes'));
       assert.strictEqual(await green.inputValue(), wrong, 'what was typed has been replaced');
       assert.ok(await apply.isDisabled(), `“${wrong}” can be applied after a while`);
     }
@@ -295,6 +295,59 @@ const scenarios = {
     assert.strictEqual(await page.getByLabel('Weight of blue', {exact: true}).inputValue(), String(weight));
     await api('DELETE', ['queues', '/', 'blue']);
     await eventually(async () => assert.strictEqual(await page.locator('.sector').count(), 2));
+    await window.close();
+  },
+
+  /** Node n3 is down. The ring has one queue of weight 1 on each of n1 and n2, and one of weight 2 on n3. */
+  async outage(browser) {
+    const window = await Window.open(browser);
+    const {page} = window;
+    const banner = text => page.locator('.banner', {hasText: text}).waitFor();
+    const row = name => page.locator('tbody tr', {has: page.getByRole('link', {name, exact: true})}).first();
+    await window.login();
+    await banner('Node n3 is unreachable.');
+    await banner('Keys are down: 50.0 % on orders');
+    await page.getByText('No answer from n3').waitFor();
+    await page.getByRole('table', {name: 'Dropped messages'}).getByText('unreachable').waitFor();
+    await row('n3').locator('.badge.bad', {hasText: 'down'}).waitFor();
+    assert.deepStrictEqual(await row('n1').locator('.badge').allInnerTexts(), ['running']);
+
+    await window.visit('rings');
+    await row('orders').locator('.badge.bad', {hasText: '50.0 %'}).waitFor();
+    await window.visit('rings', '/', 'orders');
+    await banner('50.0 % of the keys are down. They go to orders.region-europe.3 (on n3).');
+    assert.match(await row('orders.region-europe.1').innerText(), /running\s*n1\s+1\s+0 consumers/);
+    await row('orders.region-europe.3').locator('.badge.bad', {hasText: 'down'}).waitFor();
+    assert.strictEqual(await page.locator('.sector.down').count(), 1);
+    await page.getByLabel('Weight of orders.region-europe.3', {exact: true}).fill('6');
+    await page.getByText('25.0 % of the keys move to destinations that are down').waitFor();
+    const labels = (await page.locator('.flows text').allTextContents()).map(label => label.split(' ')[0]);
+    assert.strictEqual(new Set(labels).size, 3, `${labels}`);
+    await page.screenshot({path: path.join(shots, 'ring-outage-1280.png'), fullPage: true});
+
+    await window.visit('queues');
+    await row('orders.region-europe.3').locator('.badge.bad', {hasText: 'down'}).waitFor();
+    assert.match(await row('orders.region-europe.3').innerText(), /n3\s+quorum.*down\s+–\s+–\s+–/s);
+    await page.getByLabel('Filter by name').fill('europe.3');
+    await page.getByText('1 of 3 queues').waitFor();
+    await window.visit('connections');
+    await page.getByText('1 connection', {exact: true}).waitFor();
+    await window.visit('queues', '/', 'orders.region-europe.3');
+    await banner('This queue is down.');
+    await banner('Not replicated.');
+    await page.locator('.facts div', {hasText: /^Messages–$/}).waitFor();
+
+    await window.visit('overview');
+    await row('n3').waitFor();
+    for (const width of [1280, 768, 400]) {
+      await page.setViewportSize({width, height: 900});
+      const nodes = page.locator('.nodes .scroll');
+      assert.ok(await nodes.evaluate(table => table.scrollWidth <= table.clientWidth), `the nodes are cut off at ${width}`);
+      assert.deepStrictEqual(await page.evaluate(inaccessible), [], `at ${width}`);
+    }
+    const chart = page.locator('.chart').first();
+    await eventually(async () =>
+      assert.ok(await chart.evaluate(svg => svg.viewBox.baseVal.width <= svg.clientWidth), 'the chart is scaled down'));
     await window.close();
   },
 
@@ -800,6 +853,17 @@ const scenarios = {
     await page.getByRole('dialog').getByRole('button', {name: 'Import'}).click();
     await page.getByText('definitions.json is imported.').waitFor();
     assert.strictEqual((await api('GET', ['rings', '/', 'exported'])).digest, before.digest);
+
+    // What an import leaves out stays on the page. The file is UTF-16, as PowerShell saves it.
+    const stream = {vhost: '/', name: 'audit', durable: true, auto_delete: false, arguments: {'x-queue-type': 'stream'}};
+    const buffer = Buffer.from(`\ufeff${JSON.stringify({queues: [stream]})}`, 'utf16le');
+    await page.getByLabel('File').setInputFiles({name: 'streams.json', mimeType: 'application/json', buffer});
+    await page.getByRole('button', {name: 'Import…'}).click();
+    await page.getByRole('dialog').getByLabel('Name').fill('streams.json');
+    await page.getByRole('dialog').getByRole('button', {name: 'Import'}).click();
+    await page.getByText('streams.json was imported only in part.').waitFor();
+    await page.getByRole('table', {name: 'Skipped'}).getByText('audit').waitFor();
+    assert.strictEqual(await page.getByText('streams.json is imported.').count(), 0);
     await window.close();
   },
 
@@ -967,7 +1031,7 @@ const scenarios = {
     await slider.press('ArrowRight');
     await page.locator('.moved').waitFor();
     // A refresh takes neither the focus nor what is being chosen.
-    const refreshed = page.waitForResponse(response => response.url().includes('/uniformity'));
+    const refreshed = page.waitForResponse(response => response.url().endsWith('/nodes'));
     await refreshed;
     await slider.press('ArrowRight');
     assert.strictEqual(await page.getByLabel('Weight of keys1', {exact: true}).inputValue(), '4');

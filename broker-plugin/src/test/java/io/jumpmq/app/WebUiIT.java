@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -93,6 +94,43 @@ class WebUiIT {
     @Test
     void showsAndChangesARing() throws Exception {
         play("ring");
+    }
+
+    @Test
+    void showsWhatIsDownWhenANodeIs() throws Exception {
+        List<JumpMq> nodes = EmbeddedCluster.start(
+                3,
+                folder,
+                Map.of("cluster.secret_file", folder.resolve("secret").toString(), "cluster.await", "all"));
+        try {
+            for (int i = 1; i <= 3; i++) {
+                try (Connection connection = connect(nodes.get(i - 1))) {
+                    Channel channel = connection.createChannel();
+                    String queue = "orders.region-europe." + i;
+                    channel.exchangeDeclare("orders", "x-consistent-hash", true);
+                    channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "quorum"));
+                    channel.queueBind(queue, "orders", i == 3 ? "2" : "1");
+                    channel.basicPublish("", queue, null, new byte[1]);
+                }
+            }
+            nodes.remove(2).close();
+            try (Connection connection = connect(nodes.get(0))) {
+                Channel confirmed = connection.createChannel();
+                confirmed.confirmSelect();
+                confirmed.basicPublish("", "orders.region-europe.3", null, new byte[1]);
+                assertThat(confirmed.waitForConfirms(PATIENCE_SECONDS * 1000)).isFalse();
+                connection.createChannel().basicPublish("", "orders.region-europe.3", null, new byte[1]);
+                play("outage", nodes.get(0));
+            }
+        } finally {
+            nodes.forEach(JumpMq::close);
+        }
+    }
+
+    private static Connection connect(JumpMq node) throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(node.uri());
+        return factory.newConnection();
     }
 
     @Test

@@ -2,6 +2,7 @@
 
 import { h, patch } from "./dom.js";
 import { bytes } from "./format.js";
+import { clusterBanner } from "./outage.js";
 import { href } from "./routes.js";
 
 const TOLD = {
@@ -9,11 +10,13 @@ const TOLD = {
     disk: ({ value, limit }) => `${bytes(value)} of the disk are free; the limit is ${bytes(limit)}.`,
 };
 
-/** Shows the alarms there are, with what is measured and what is allowed. */
+/** Shows the alarms there are, with what is measured and what is allowed, and the nodes that are unreachable. */
 export async function showAlarms(view, host) {
-    const alarms = await view.get(["alarms"]);
+    const isMonitor = view.has("administrator", "monitoring");
+    const [alarms, cluster] = await Promise.all([view.get(["alarms"]), isMonitor && view.get(["cluster"])]);
     patch(
         host,
+        cluster && clusterBanner(cluster),
         alarms.map(alarm =>
             h(
                 "p",
@@ -23,7 +26,7 @@ export async function showAlarms(view, host) {
                 " ",
                 h("span", null, TOLD[alarm.resource](alarm)),
                 " ",
-                view.has("administrator", "monitoring") && h("a", { href: href("nodes", alarm.node) }, alarm.node),
+                isMonitor && h("a", { href: href("nodes", alarm.node) }, alarm.node),
             ),
         ),
     );

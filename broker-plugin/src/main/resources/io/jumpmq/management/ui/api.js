@@ -55,7 +55,7 @@ export async function call(method, path, { query = {}, body, headers = {}, signa
                 ...(body === undefined ? {} : { "content-type": "application/json" }),
                 ...headers,
             },
-            body: body === undefined ? undefined : JSON.stringify(body),
+            body: body === undefined || body instanceof Blob ? body : JSON.stringify(body),
         });
     } catch (error) {
         if (error.name === "AbortError") {

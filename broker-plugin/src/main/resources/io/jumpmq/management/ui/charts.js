@@ -5,10 +5,10 @@ import { bytes, time } from "./format.js";
 import { choice, field } from "./parts.js";
 
 const HEIGHT = 190;
-const LEFT = 60;
+const LEFT = 72;
 const RIGHT = 8;
 const TOP = 8;
-const BOTTOM = 22;
+const BOTTOM = 24;
 const TICKS = 4;
 
 /** The next round number of the kind 1, 2, 5, 10, … */
@@ -23,6 +23,14 @@ function tick(value, factor) {
     return round(value / unit) * unit;
 }
 
+// A chart is drawn again when its width changes: scaling it would shrink its text.
+const drawings = new WeakMap();
+const resizing = new ResizeObserver(entries =>
+    requestAnimationFrame(() =>
+        entries.forEach(({ target }) => (target.isConnected ? draw(target, drawings.get(target)) : resizing.unobserve(target))),
+    ),
+);
+
 /**
  * Draws lines.
  *
@@ -30,6 +38,14 @@ function tick(value, factor) {
  * @param format tells a value as text
  */
 export function drawLines(host, { title, series, format }) {
+    if (!drawings.has(host)) {
+        resizing.observe(host);
+    }
+    drawings.set(host, { title, series, format });
+    draw(host, drawings.get(host));
+}
+
+function draw(host, { title, series, format }) {
     const width = Math.max(280, host.clientWidth || 560);
     const drawn = series.filter(line => line.points.length > 0);
     const all = drawn.flatMap(line => line.points);

@@ -62,7 +62,7 @@ export class ColumnChoice {
             ? this.#all.filter(column => !column.extra)
             : this.#all
                   .filter((column, i) => i === 0 || chosen.includes(column.title))
-                  .map(column => ({ ...column, minor: false }));
+                  .map(column => ({ ...column, minor: false, wide: false }));
     }
 
     #chosen() {

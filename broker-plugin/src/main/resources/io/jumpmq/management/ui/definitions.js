@@ -1,7 +1,7 @@
 // Everything that is declared, as a file.
 
-import { h } from "./dom.js";
-import { card, choice, confirmByName, field, form, notice } from "./parts.js";
+import { h, patch } from "./dom.js";
+import { card, choice, confirmByName, field, form, notice, table } from "./parts.js";
 
 const EVERYTHING = "";
 
@@ -19,10 +19,31 @@ function scope() {
 
 const path = vhost => (vhost === EVERYTHING ? ["definitions"] : ["definitions", vhost]);
 
+const REPORT_COLUMNS = [
+    { title: "What", cell: item => item.description },
+    { title: "Why", cell: item => item.reason },
+];
+
+/** What an import has left out or warns of; nothing if there is neither. */
+function importReport(name, { complete, summary, skipped, warnings }) {
+    const list = (title, rows) => rows.length > 0 && [h("h3", null, title), table({ caption: title, columns: REPORT_COLUMNS, rows })];
+    return (
+        (!complete || warnings.length > 0) &&
+        h(
+            "div",
+            { class: "banner warning report" },
+            h("p", { role: "alert" }, h("strong", null, `${name} was imported ${complete ? "with warnings" : "only in part"}.`), " ", summary),
+            list("Skipped", skipped),
+            list("Warnings", warnings),
+        )
+    );
+}
+
 export function definitionsPage(view) {
     const from = scope();
     const to = scope();
     const file = h("input", { type: "file", accept: ".json,application/json", required: true });
+    const result = h("div");
     view.title("Definitions");
     view.add(
         card(
@@ -42,12 +63,6 @@ export function definitionsPage(view) {
                 fields: [field("Into", to), field("File", file)],
                 submit: async () => {
                     const chosen = file.files[0];
-                    let definitions;
-                    try {
-                        definitions = JSON.parse(await chosen.text());
-                    } catch {
-                        throw new Error(`${chosen.name} is not JSON.`);
-                    }
                     const sure = await confirmByName({
                         title: "Import these definitions?",
                         text: "Users, permissions, policies and rings of the same name are replaced.",
@@ -55,12 +70,18 @@ export function definitionsPage(view) {
                         button: "Import",
                     });
                     if (sure) {
-                        await view.send("POST", path(to.value), { body: definitions });
-                        notice(`${chosen.name} is imported.`);
+                        patch(result);
+                        // As bytes: the broker detects the encoding, and reports what is wrong with the file.
+                        const report = await view.send("POST", path(to.value), { body: chosen, query: { report: true } });
+                        patch(result, importReport(chosen.name, report));
+                        if (report.complete) {
+                            notice(`${chosen.name} is imported.`);
+                        }
                         await view.vhostsChanged();
                     }
                 },
             }),
+            result,
         ),
     );
 }

@@ -4,8 +4,10 @@ import { svg } from "./dom.js";
 import { percent, shortened } from "./format.js";
 import { keyOf } from "./ring-figure.js";
 
-const HEIGHT = 260;
-const NARROW_HEIGHT = 200;
+const MIN_HEIGHT = 200;
+const ROW = 22;
+const LINE = 12;
+const LETTER = 6.5;
 const GAP = 6;
 const BAR = 12;
 // More bands than this tell nothing; the table beside them has them all.
@@ -35,7 +37,9 @@ export function flowFigure(preview, tones, room) {
         return null;
     }
     const width = Math.min(640, Math.max(260, room));
-    const [height, margin, letters] = width < 480 ? [NARROW_HEIGHT, 104, 6] : [HEIGHT, 130, 11];
+    const height = Math.max(MIN_HEIGHT, ROW * preview.destinations.length);
+    // Labels lie over the bands: each side has half of the width for a name and a share.
+    const letters = Math.floor((width / 2 - BAR - GAP) / LETTER) - ": 12.5 %".length;
     const side = share => preview.destinations.map(d => ({ key: keyOf(d), name: d.destination, share: d[share] }));
     const ends = share => {
         const entries = side(share);
@@ -63,7 +67,7 @@ export function flowFigure(preview, tones, room) {
             const [h1, h2] = [share * source.scale, share * target.scale];
             source.next += h1;
             target.next += h2;
-            const [x1, x2, middle] = [margin + BAR, width - margin - BAR, width / 2];
+            const [x1, x2, middle] = [BAR, width - BAR, width / 2];
             return svg("path", {
                 class: `band tone-${tones.of(from)} ${still ? "still" : ""}`,
                 d:
@@ -74,21 +78,21 @@ export function flowFigure(preview, tones, room) {
     const bars = (places, x, textX, anchor) =>
         [...places.values()].map(({ key, name, share, top, height: its }) => [
             svg("rect", { class: `bar tone-${tones.of(key)}`, x, y: top, width: BAR, height: its }),
-            its > 9 &&
-                svg("text", { x: textX, y: top + its / 2 + 4, "text-anchor": anchor }, `${shortened(name, letters)} ${percent(share)}`),
+            its + GAP >= LINE &&
+                svg("text", { x: textX, y: top + its / 2 + 4, "text-anchor": anchor }, `${shortened(name, letters)}: ${percent(share)}`),
         ]);
     return svg(
         "svg",
         {
             class: "flows",
             width,
-            height: height + 4,
-            viewBox: `0 -2 ${width} ${height + 4}`,
+            height: height + 8,
+            viewBox: `0 -4 ${width} ${height + 8}`,
             role: "img",
             "aria-label": `${percent(preview.moved)} of the keys move; the table tells from where to where`,
         },
         bands,
-        bars(left, margin, margin - 8, "end"),
-        bars(right, width - margin - BAR, width - margin + 8, "start"),
+        bars(left, 0, BAR + GAP, "start"),
+        bars(right, width - BAR, width - BAR - GAP, "end"),
     );
 }

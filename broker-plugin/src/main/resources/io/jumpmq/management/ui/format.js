@@ -5,6 +5,7 @@ const FINE = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
 const TIME = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
 const DATE_TIME = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
 const NONE = "–";
+const NAMES = 4;
 
 const given = value => typeof value === "number" && Number.isFinite(value);
 
@@ -69,8 +70,23 @@ export function dateTime(millis) {
     return given(millis) ? DATE_TIME.format(millis) : NONE;
 }
 
-/** A short text, for drawings; the whole belongs beside it. */
+/** A number with its noun: "1 queue", "2 queues". */
+export function counted(value, noun) {
+    return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
+}
+
+/** The first few names, and how many more there are. */
+export function someOf(names) {
+    const some = names.slice(0, NAMES).join(", ");
+    return names.length > NAMES ? `${some} and ${names.length - NAMES} more` : some;
+}
+
+/** A short text, for drawings; the whole belongs beside it. The middle goes, since names tend to differ at their ends. */
 export function shortened(text, length) {
     const characters = [...text];
-    return characters.length <= length ? text : `${characters.slice(0, length - 1).join("")}…`;
+    if (characters.length <= length) {
+        return text;
+    }
+    const tail = Math.ceil((length - 1) / 2);
+    return `${characters.slice(0, length - 1 - tail).join("")}…${characters.slice(-tail).join("")}`;
 }

@@ -2,7 +2,7 @@
 
 import { ColumnChoice } from "./columns.js";
 import { h, patch } from "./dom.js";
-import { count } from "./format.js";
+import { count, counted } from "./format.js";
 import { checkbox, choice, field, table, textInput } from "./parts.js";
 
 const PAGE_SIZES = ["50", "100", "500"];
@@ -31,6 +31,7 @@ export function listing(view, { resource, byVhost = true, noun, filter: label = 
         view.setQuery(new URLSearchParams(query));
         return view.refresh();
     };
+    const singular = noun.toLowerCase().replace(/s$/, "");
     const result = h("div");
     const chosen = new ColumnChoice(resource, columns, () => view.refresh());
     const regex = checkbox("Regular expression", { onchange: event => change({ regex: event.target.checked }) });
@@ -97,8 +98,8 @@ export function listing(view, { resource, byVhost = true, noun, filter: label = 
                     "span",
                     { class: "muted", role: "status" },
                     state.name === ""
-                        ? `${count(answer.total_count)} ${noun.toLowerCase()}`
-                        : `${count(answer.filtered_count)} of ${count(answer.total_count)} ${noun.toLowerCase()}`,
+                        ? counted(answer.total_count, singular)
+                        : `${count(answer.filtered_count)} of ${counted(answer.total_count, singular)}`,
                 ),
             ),
         );

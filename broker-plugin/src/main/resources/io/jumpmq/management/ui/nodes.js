@@ -2,7 +2,7 @@
 
 import { drawLines, levels } from "./charts.js";
 import { h, patch, svg } from "./dom.js";
-import { bytes, count, duration } from "./format.js";
+import { bytes, count, counted, duration } from "./format.js";
 import { badge, card, checkbox, facts, field, table, textInput } from "./parts.js";
 import { href } from "./routes.js";
 
@@ -24,7 +24,8 @@ function usage(used, limit, format, alarm = false) {
     );
 }
 
-function state(node) {
+/** `down` names the nodes known to be down: not reaching these is no fault of this one. */
+function state(node, down = []) {
     if (!node.running) {
         return badge("down", "bad");
     }
@@ -34,9 +35,12 @@ function state(node) {
         node.disk_free_alarm && "disk alarm",
         node.cluster?.quorum === false && "no quorum: refuses changes",
         ...(node.cluster?.alarms ?? []),
-        node.partitions.length > 0 && `does not reach ${node.partitions.join(", ")}`,
     ].filter(Boolean);
-    return alarms.length > 0 ? alarms.map(alarm => badge(alarm, "bad")) : badge("running", "good");
+    const cutOff = node.partitions.filter(name => !down.includes(name));
+    return [
+        alarms.length > 0 ? alarms.map(alarm => badge(alarm, "bad")) : badge("running", "good"),
+        cutOff.length > 0 && badge(`cannot reach ${cutOff.join(", ")}`, "change"),
+    ];
 }
 
 /** What a node that is down does not tell. */
@@ -45,22 +49,16 @@ function told(cell) {
 }
 
 const COLUMNS = [
-    { title: "Name", cell: node => h("a", { href: href("nodes", node.name) }, node.name) },
-    { title: "State", cell: state },
-    { title: "Up for", numeric: true, minor: true, cell: told(node => duration(node.uptime)) },
     { title: "Messages in memory", cell: told(node => usage(node.mem_used, node.mem_limit, bytes, node.mem_alarm)) },
     { title: "Disk free", numeric: true, cell: told(node => bytes(node.disk_free)) },
     { title: "Files", minor: true, cell: told(node => usage(node.fd_used, node.fd_total, count)) },
-    { title: "Processors", minor: true, numeric: true, cell: told(node => count(node.processors)) },
+    { title: "Up for", numeric: true, minor: true, cell: told(node => duration(node.uptime)) },
 ];
 
 /** Of interest as soon as there are several. */
 const CLUSTER_COLUMNS = [
-    { title: "Part", cell: node => node.cluster.role },
-    { title: "Applied", numeric: true, cell: node => (node.cluster.applied_index === null ? "–" : count(node.cluster.applied_index)) },
-    { title: "Rings", minor: true, cell: node => (node.rings ? h("code", null, node.rings.digest) : "–") },
-    { title: "Incarnation", minor: true, numeric: true, cell: node => String(node.cluster.incarnation ?? "–") },
-    { title: "Version", minor: true, cell: node => node.cluster.version },
+    { title: "Role", minor: true, cell: told(node => node.cluster.role) },
+    { title: "Version", wide: true, cell: node => node.cluster.version },
 ];
 
 /** All nodes, for those who may see them. */
@@ -69,8 +67,14 @@ export async function nodesTable(view) {
         return h("p", { class: "empty" }, "Nodes are shown to users with the tag “monitoring”.");
     }
     const rows = await view.get(["nodes"]);
-    const columns = rows.length > 1 ? [...COLUMNS.slice(0, 2), ...CLUSTER_COLUMNS, ...COLUMNS.slice(2)] : COLUMNS;
-    return table({ caption: "Nodes", columns, rows, key: node => node.name });
+    const down = rows.filter(node => !node.running).map(node => node.name);
+    const columns = [
+        { title: "Name", cell: node => h("a", { href: href("nodes", node.name) }, node.name) },
+        { title: "State", cell: node => state(node, down) },
+        ...COLUMNS,
+        ...(rows.length > 1 ? CLUSTER_COLUMNS : []),
+    ];
+    return h("div", { class: "nodes" }, table({ caption: "Nodes", columns, rows, key: node => node.name }));
 }
 
 export function nodesPage(view) {
@@ -88,7 +92,7 @@ const MEMORY_COLUMNS = [
 ];
 
 function lag(of) {
-    return of.messages === 0 ? "–" : `${count(of.messages)} messages, ${bytes(of.bytes)}, ${count(of.milliseconds)} ms`;
+    return of.messages === 0 ? "–" : `${counted(of.messages, "message")}, ${bytes(of.bytes)}, ${count(of.milliseconds)} ms`;
 }
 
 const LINK_COLUMNS = [
@@ -133,6 +137,10 @@ export function nodePage(view) {
                 ["State", state(node)],
                 ["Up for", duration(node.uptime)],
                 ["Version", node.applications?.[0]?.version ?? "–"],
+                ["Role", node.cluster.role],
+                ["Applied log index", count(node.cluster.applied_index)],
+                ["Incarnation", String(node.cluster.incarnation ?? "–")],
+                ["Digest of all rings", h("code", null, node.rings.digest)],
                 ["Process", node.os_pid],
                 ["Processors", count(node.processors)],
                 ["Threads", count(node.proc_used)],
@@ -158,8 +166,8 @@ export function nodePage(view) {
                 store && ["Of use in them", bytes(store.live_bytes)],
                 store && ["Waits for a flush", bytes(store.unflushed_bytes)],
                 store && ["A flush takes", `${(node.io_sync_avg_time ?? 0).toFixed(1)} ms`],
-                store && ["Paged out", `${count(store.messages_paged_out)} messages`],
-                store?.damaged_messages > 0 && ["Damaged", badge(`${count(store.damaged_messages)} messages`, "bad")],
+                store && ["Paged out", counted(store.messages_paged_out, "message")],
+                store?.damaged_messages > 0 && ["Damaged", badge(counted(store.damaged_messages, "message"), "bad")],
             ]),
         );
         drawLines(diskPlot, { title: "Disk free", format: bytes, series: [line(node, "disk_free", "Free", 2)] });

@@ -2,15 +2,17 @@
 
 import { drawLines, growth, levels, spanChoice } from "./charts.js";
 import { h, patch } from "./dom.js";
+import { DropTable } from "./drops.js";
 import { count, rate } from "./format.js";
 import { nodesTable } from "./nodes.js";
+import { incomplete, ringsBanner } from "./outage.js";
 import { card, table } from "./parts.js";
 import { href } from "./routes.js";
 
 const RATES = [
     ["publish", "Published", 0],
     ["confirm", "Confirmed", 1],
-    ["deliver_get", "Delivered or got", 2],
+    ["deliver_get", "Deliver/get", 2],
     ["ack", "Acknowledged", 3],
     ["redeliver", "Redelivered", 4],
     ["drop_unroutable", "Unroutable, dropped", 5],
@@ -41,17 +43,25 @@ export function overviewPage(view) {
     const totals = h("ul", { class: "tiles" });
     const rates = h("div", { class: "plot" });
     const depths = h("div", { class: "plot" });
+    const outage = h("div", { class: "banners" });
+    const drops = h("div");
+    const dropTable = new DropTable();
     const nodes = h("div");
     const listeners = h("div");
     view.title("Overview", identity);
     view.add(
+        outage,
         totals,
         h("div", { class: "card" }, span.element, h("div", { class: "columns" }, rates, depths)),
+        card("Dropped messages", drops),
         card("Nodes", nodes),
         card("Listeners", listeners),
     );
     view.live(async () => {
-        const overview = await view.get(["overview"], span.query());
+        const [overview, rings] = await Promise.all([view.get(["overview"], span.query()), view.get(["rings"])]);
+        const dropped = Object.values(overview.message_drops ?? {}).reduce((sum, total) => sum + total, 0);
+        patch(outage, ringsBanner(rings), incomplete(overview.unanswered_nodes ?? []));
+        patch(drops, dropTable.next(overview));
         const stats = overview.message_stats ?? {};
         patch(identity, `${overview.cluster_name} · ${overview.product_name ?? "JumpMQ"} ${overview.product_version ?? ""}`);
         patch(
@@ -64,6 +74,7 @@ export function overviewPage(view) {
                     h("a", { href: href(name) }, title),
                 ),
             ),
+            h("li", null, h("b", { class: dropped > 0 && "problem" }, count(dropped)), "Dropped"),
         );
         drawLines(rates, {
             title: "Message rates",

@@ -9,14 +9,14 @@ export function card(title, ...children) {
 }
 
 /**
- * A table. A column is `{title, cell(item)}` and may have `numeric`, `minor` (left out where there is no room) and
+ * A table. A column is `{title, cell(item)}` and may have `numeric`, `minor` (left out on a phone), `wide` (on a tablet, too),
  * `sort`, the field's name for the API, and `total(items)`, what stands below it. `total` names the line of these.
  */
 export function table({ caption, columns, rows, key, sort, total, empty = "None." }) {
     if (rows.length === 0 && !sort) {
         return h("p", { class: "empty" }, empty);
     }
-    const classes = column => [column.numeric && "numeric", column.minor && "minor"].filter(Boolean).join(" ") || null;
+    const classes = column => [column.numeric && "numeric", column.minor && "minor", column.wide && "wide"].filter(Boolean).join(" ") || null;
     const head = column => {
         if (!sort || !column.sort) {
             return h("th", { scope: "col", class: classes(column) }, column.title);

@@ -9,14 +9,15 @@ import { h, newId, patch } from "./dom.js";
 import { bytes, count, rate } from "./format.js";
 import { QUEUE_ARGUMENTS } from "./keys.js";
 import { listing } from "./listing.js";
-import { attempt, badge, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, jsonText, notice, table, textInput } from "./parts.js";
+import { isDown, outageBanner, stateBadge } from "./outage.js";
+import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, jsonText, notice, table, textInput } from "./parts.js";
 import { publishForm } from "./publish.js";
 import { href } from "./routes.js";
 import { vhostChoice } from "./vhosts.js";
 
 const RATES = [
     ["publish", "Published", 0],
-    ["deliver_get", "Delivered or got", 2],
+    ["deliver_get", "Deliver/get", 2],
     ["ack", "Acknowledged", 3],
     ["redeliver", "Redelivered", 4],
 ];
@@ -36,24 +37,61 @@ function features(queue) {
     ]);
 }
 
-const state = queue => badge(queue.state ?? "?", queue.state === "running" ? "good" : "plain");
+const state = queue => stateBadge(queue.state);
+
+/** A queue's counts; none while it is down, when the broker repeats the last ones that it received. */
+const current = queue => (isDown(queue) ? {} : queue);
+
+const counts = (title, value, format, more) => figures(title, queue => value(current(queue)), format, more);
+
+/** How a queue has asked for replication; null if it has not. */
+function replicationAsked(queue) {
+    const policy = queue.effective_policy_definition ?? {};
+    if (queue.type === "quorum") {
+        return queue.arguments["x-quorum-initial-group-size"] === 1 ? null : "it is a quorum queue";
+    }
+    const single = policy["ha-mode"] === "exactly" && policy["ha-params"] === 1;
+    return policy["ha-mode"] && !single ? `its policy sets ha-mode to ${policy["ha-mode"]}` : null;
+}
+
+function banners(queue) {
+    const asked = replicationAsked(queue);
+    return [
+        isDown(queue) &&
+            outageBanner(
+                "down",
+                "This queue is down.",
+                `Its node ${queue.node} is unreachable, so its counts are unknown. `,
+                "Messages to it are nacked, or dropped if published without confirms.",
+            ),
+        asked !== null &&
+            (queue.members?.length ?? 1) === 1 &&
+            h(
+                "p",
+                { class: "banner warning", "data-key": "copies" },
+                h("strong", null, "Not replicated."),
+                ` Although ${asked}, this queue has one copy, on ${queue.node}, and is unavailable while that node is down.`,
+            ),
+    ];
+}
 
 const COLUMNS = [
     { title: "Name", sort: "name", cell: q => h("a", { href: href("queues", q.vhost, q.name) }, q.name) },
     { title: "Virtual host", sort: "vhost", minor: true, cell: q => q.vhost },
-    { title: "Features", minor: true, cell: features },
-    { title: "State", minor: true, cell: state },
-    figures("Ready", q => q.messages_ready, count, { sort: "messages_ready" }),
-    figures("Unacked", q => q.messages_unacknowledged, count, { sort: "messages_unacknowledged", minor: true }),
-    figures("Consumers", q => q.consumers, count, { sort: "consumers", minor: true }),
-    figures("In", q => q.message_stats?.publish_details?.rate, rate, { sort: "message_stats.publish_details.rate" }),
-    figures("Out", q => q.message_stats?.deliver_get_details?.rate, rate, { sort: "message_stats.deliver_get_details.rate" }),
-    figures("Acked", q => q.message_stats?.ack_details?.rate, rate, { sort: "message_stats.ack_details.rate", extra: true }),
-    figures("Redelivered", q => q.message_stats?.redeliver_details?.rate, rate, { extra: true }),
-    figures("All", q => q.messages, count, { sort: "messages", extra: true }),
-    figures("Bodies", q => q.message_bytes, bytes, { sort: "message_bytes", extra: true }),
-    figures("In memory", q => q.messages_ram, count, { sort: "messages_ram", extra: true }),
-    { title: "Type", sort: "type", extra: true, cell: q => q.type },
+    { title: "Node", sort: "node", minor: true, cell: q => q.node },
+    { title: "Type", sort: "type", wide: true, cell: q => q.type },
+    { title: "Features", wide: true, cell: features },
+    { title: "State", sort: "state", cell: state },
+    counts("Ready", q => q.messages_ready, count, { sort: "messages_ready" }),
+    counts("Unacked", q => q.messages_unacknowledged, count, { sort: "messages_unacknowledged", minor: true }),
+    counts("Consumers", q => q.consumers, count, { sort: "consumers", minor: true }),
+    counts("In", q => q.message_stats?.publish_details?.rate, rate, { sort: "message_stats.publish_details.rate" }),
+    counts("Out", q => q.message_stats?.deliver_get_details?.rate, rate, { sort: "message_stats.deliver_get_details.rate" }),
+    counts("Acked", q => q.message_stats?.ack_details?.rate, rate, { sort: "message_stats.ack_details.rate", extra: true }),
+    counts("Redelivered", q => q.message_stats?.redeliver_details?.rate, rate, { extra: true }),
+    counts("All", q => q.messages, count, { sort: "messages", extra: true }),
+    counts("Bodies", q => q.message_bytes, bytes, { sort: "message_bytes", extra: true }),
+    counts("In memory", q => q.messages_ram, count, { sort: "messages_ram", extra: true }),
     { title: "Policy", sort: "policy", extra: true, cell: q => q.policy ?? "–" },
     { title: "Operator policy", sort: "operator_policy", extra: true, cell: q => q.operator_policy ?? "–" },
     { title: "Idle since", sort: "idle_since", extra: true, cell: q => q.idle_since ?? "–" },
@@ -87,6 +125,7 @@ function declareForm(view) {
 
 export function queuePage(view) {
     const [vhost, name] = view.names;
+    const warnings = h("div", { class: "banners" });
     const what = h("div");
     const depths = h("div", { class: "plot" });
     const rates = h("div", { class: "plot" });
@@ -95,6 +134,7 @@ export function queuePage(view) {
     const span = spanChoice(() => view.refresh());
     view.title(name);
     view.add(
+        warnings,
         card("Queue", what),
         h("div", { class: "card" }, span.element, h("div", { class: "columns" }, depths, rates)),
         card("Consumers", consumers),
@@ -109,6 +149,8 @@ export function queuePage(view) {
             view.get(["queues", vhost, name], span.query()),
             view.get(["queues", vhost, name, "bindings"]),
         ]);
+        const known = current(queue);
+        patch(warnings, banners(queue));
         patch(
             what,
             facts([
@@ -119,11 +161,11 @@ export function queuePage(view) {
                 ["Type", queue.type],
                 ["Policy", queue.policy ? h("a", { href: href("policies") }, queue.policy) : "–"],
                 ["Operator policy", queue.operator_policy ? h("a", { href: href("policies") }, queue.operator_policy) : "–"],
-                ["Both together", jsonText(queue.effective_policy_definition)],
+                ["Effective policy", jsonText(queue.effective_policy_definition)],
                 ["Node", queue.node],
-                ["Messages", count(queue.messages)],
-                ["Their bodies", bytes(queue.message_bytes)],
-                ["In memory", count(queue.messages_ram)],
+                ["Messages", count(known.messages)],
+                ["Message bytes", bytes(known.message_bytes)],
+                ["In memory", count(known.messages_ram)],
             ]),
         );
         drawLines(depths, {
@@ -132,7 +174,7 @@ export function queuePage(view) {
             series: DEPTHS.map(([field, title, tone]) => ({
                 name: title,
                 tone,
-                points: levels(queue[`${field}_details`]),
+                points: levels(known[`${field}_details`]),
             })),
         });
         drawLines(rates, {
@@ -141,7 +183,7 @@ export function queuePage(view) {
             series: RATES.map(([field, title, tone]) => ({
                 name: title,
                 tone,
-                points: growth(queue.message_stats?.[`${field}_details`]),
+                points: growth(known.message_stats?.[`${field}_details`]),
             })),
         });
         patch(

@@ -1,7 +1,8 @@
 // The ring, drawn: every bucket a sector in its destination's colour.
 
 import { svg } from "./dom.js";
-import { count, percent, shortened } from "./format.js";
+import { count, counted, percent, shortened } from "./format.js";
+import { isDown } from "./outage.js";
 
 // A ring of more runs than this is sampled, so that a million buckets draw as fast as ten.
 const CELLS = 720;
@@ -75,13 +76,13 @@ function runs(ring) {
     return cells;
 }
 
-function path(tone, key, shape, { marked, mark, thin, plan }) {
+function path(tone, key, shape, { marked, mark, thin, plan, down }) {
     const dim = marked !== null && marked !== key;
     return svg("path", {
         onpointerenter: () => mark(key),
         onpointerleave: () => mark(null),
         "data-key": plan ? `plan ${key}` : key,
-        class: `sector tone-${tone} ${thin ? "thin" : ""} ${dim ? "dim" : ""} ${plan ? "plan" : ""}`,
+        class: `sector tone-${tone} ${thin ? "thin" : ""} ${dim ? "dim" : ""} ${plan ? "plan" : ""} ${down ? "down" : ""}`,
         d: shape,
     });
 }
@@ -101,6 +102,7 @@ export function ringFigure({ ring, tones, planned, marked, mark, located }) {
         const key = keyOf(ring.destinations[owner]);
         shapes.set(key, (shapes.get(key) ?? "") + sector(from, to, OUTER, INNER));
     }
+    const down = new Set(ring.destinations.filter(isDown).map(keyOf));
     const thin = all.length > 180;
     let at = 0;
     const plan = (planned ?? [])
@@ -112,16 +114,16 @@ export function ringFigure({ ring, tones, planned, marked, mark, located }) {
         });
     const focus = ring.destinations.find(destination => keyOf(destination) === marked);
     const lines = focus
-        ? [percent(focus.share), shortened(focus.destination, 18), `${count(focus.weight)} of ${count(ring.bucket_count)} buckets`]
+        ? [percent(focus.share), shortened(focus.destination, 18), `${count(focus.weight)} of ${counted(ring.bucket_count, "bucket")}`]
         : [count(ring.bucket_count), ring.bucket_count === 1 ? "bucket" : "buckets", `epoch ${ring.epoch}`];
     const label =
         `Ring of ${ring.bucket_count} buckets: ` +
-        ring.destinations.slice(0, 20).map(d => `${d.destination} ${percent(d.share)}`).join(", ");
+        ring.destinations.slice(0, 20).map(d => `${d.destination} ${percent(d.share)}${isDown(d) ? " (down)" : ""}`).join(", ");
     return svg(
         "svg",
         { class: "ring", viewBox: "-175 -175 350 350", role: "img", "aria-label": label },
         ring.bucket_count === 0 && svg("circle", { class: "vacant", r: (OUTER + INNER) / 2 }),
-        [...shapes].map(([key, shape]) => path(tones.of(key), key, shape, { marked, mark, thin })),
+        [...shapes].map(([key, shape]) => path(tones.of(key), key, shape, { marked, mark, thin, down: down.has(key) })),
         plan,
         located !== null && located < ring.bucket_count && pointer((located + 0.5) / ring.bucket_count),
         lines.map((line, i) => svg("text", { class: `center line-${i}`, y: [-4, 22, 44][i], "text-anchor": "middle" }, line)),

@@ -1,7 +1,8 @@
 // Where one key goes, and why.
 
 import { h, patch } from "./dom.js";
-import { count } from "./format.js";
+import { count, counted } from "./format.js";
+import { stateBadge } from "./outage.js";
 import { attempt, facts, field, textInput } from "./parts.js";
 
 const CHOICE = {
@@ -81,8 +82,9 @@ export class KeyTester {
             facts([
                 [`The ${this.#hashOn}`, h("code", null, found.key)],
                 ["has the hash", h("code", { class: "hash" }, found.hash)],
-                [`in ${count(found.bucket_count)} buckets that is`, h("b", { class: "bucket" }, `bucket ${found.bucket}`)],
+                [`in ${counted(found.bucket_count, "bucket")} that is`, h("b", { class: "bucket" }, `bucket ${found.bucket}`)],
                 ["which belongs to", h("b", { class: "destination" }, found.destination)],
+                ["whose state is", [stateBadge(found.state), found.node && `on ${found.node}`]],
             ]),
             h(
                 "p",

@@ -2,21 +2,16 @@
 
 import { h, newId, patch } from "./dom.js";
 import { flowFigure } from "./flow-figure.js";
-import { count, percent } from "./format.js";
+import { count, percent, someOf } from "./format.js";
+import { downWarning } from "./outage.js";
 import { notice, table } from "./parts.js";
 
 const ROWS = 100;
-const NAMES = 3;
 const FLOW_COLUMNS = [
     { title: "From", cell: flow => flow.from ?? "(unroutable)" },
     { title: "To", cell: flow => flow.to ?? "(unroutable)" },
     { title: "Share of all keys", numeric: true, cell: flow => percent(flow.share) },
 ];
-
-function someOf(names) {
-    const some = names.slice(0, NAMES).join(", ");
-    return names.length > NAMES ? `${some} and ${names.length - NAMES} more` : some;
-}
 
 /**
  * The preview of a change, with the button that makes it.
@@ -103,13 +98,13 @@ export class ChangePlan {
         this.element.classList.toggle("idle", idle);
         this.body.setAttribute("aria-busy", !this.#current);
         if (idle) {
-            patch(this.body, h("p", { class: "muted" }, "Change a weight: what it would move is told here before anything is applied."));
+            patch(this.body, h("p", { class: "muted" }, "Change a weight to preview which keys would move."));
             return;
         }
         const mayApply = preview !== null && this.#current && !this.#applying;
         patch(
             this.body,
-            h("div", { "data-key": "said" }, this.#said()),
+            h("div", { "data-key": "said" }, this.#said(), preview !== null && downWarning(preview)),
             h(
                 "div",
                 { class: "actions", "data-key": "actions" },
@@ -124,7 +119,7 @@ export class ChangePlan {
                     h(
                         "details",
                         null,
-                        h("summary", null, `Who gives to whom (${preview.flows.length})`),
+                        h("summary", null, `Flows between destinations (${preview.flows.length})`),
                         table({ caption: "Flows of keys", columns: FLOW_COLUMNS, rows: preview.flows.slice(0, ROWS) }),
                     ),
                 ),
@@ -145,7 +140,7 @@ export class ChangePlan {
             h("b", null, percent(preview.moved)),
             " of the keys move; ",
             h("b", null, percent(1 - preview.moved)),
-            ` stay where they are. ${count(preview.before.bucket_count)} buckets become ${count(preview.after.bucket_count)}.`,
+            ` stay where they are. Buckets: ${count(preview.before.bucket_count)} → ${count(preview.after.bucket_count)}.`,
         );
     }
 

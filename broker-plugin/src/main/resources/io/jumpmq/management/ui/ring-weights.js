@@ -2,7 +2,8 @@
 
 import { h, newId, patch, svg } from "./dom.js";
 import { swatch } from "./charts.js";
-import { count, percent } from "./format.js";
+import { count, counted, percent } from "./format.js";
+import { isDown, stateBadge } from "./outage.js";
 import { badge, choice, field, textInput } from "./parts.js";
 import { exchangeHref, href } from "./routes.js";
 import { keyOf } from "./ring-figure.js";
@@ -43,7 +44,6 @@ export class WeightEditor {
     #draft = new Map();
     #rows = new Map();
     #ring = null;
-    #observed = new Map();
     #filter = "";
     #markedKey = null;
 
@@ -82,7 +82,7 @@ export class WeightEditor {
                     h(
                         "tr",
                         { role: "row" },
-                        ["Destination", "Weight", "Expected", "Observed", "Keys sampled"].map((title, i) =>
+                        ["Destination", "Weight", "Backlog", "Expected", "Observed", "Keys sampled"].map((title, i) =>
                             h("th", { scope: "col", role: "columnheader", class: i > 1 ? "numeric" : null }, title),
                         ),
                     ),
@@ -95,10 +95,9 @@ export class WeightEditor {
     }
 
     /** What the broker says now. */
-    show(ring, uniformity) {
+    show(ring) {
         const before = this.#ring;
         this.#ring = ring;
-        this.#observed = new Map(uniformity.destinations.map(destination => [keyOf(destination), destination]));
         const weights = new Map(ring.destinations.map(d => [keyOf(d), d.weight]));
         for (const [key, { weight }] of this.#draft) {
             if (weight === (weights.get(key) ?? 0)) {
@@ -106,7 +105,7 @@ export class WeightEditor {
             }
         }
         this.#draw();
-        if (before !== null && before.epoch !== ring.epoch) {
+        if (before !== null && (before.epoch !== ring.epoch || before.down_share !== ring.down_share)) {
             this.#plan.follow([...this.#draft.values()]);
         }
     }
@@ -182,14 +181,15 @@ export class WeightEditor {
         const all = [...this.#ring.destinations, ...added.map(d => ({ ...d, weight: 0, share: 0 }))];
         const isChanged = d => this.#draft.has(keyOf(d));
         const fitting = all.filter(d => isChanged(d) || d.destination.toLowerCase().includes(this.#filter));
-        // What is going to be applied is always in sight.
-        const shown = fitting.filter((d, i) => i < ROWS || isChanged(d));
-        const largest = Math.max(0.01, ...all.map(d => Math.max(d.share, this.#observed.get(keyOf(d))?.routed_share ?? 0)));
+        // Always in sight: what is going to be applied, and the first of what is not running.
+        const failing = new Set(fitting.filter(d => d.state !== "running").slice(0, ROWS));
+        const shown = fitting.filter((d, i) => i < ROWS || isChanged(d) || failing.has(d));
+        const largest = Math.max(0.01, ...all.map(d => Math.max(d.share, d.routed_share ?? 0)));
         const heaviest = Math.max(...all.map(d => d.weight));
         this.filterField.hidden = all.length <= 10;
         patch(
             this.tbody,
-            all.length === 0 && h("tr", { role: "row" }, h("td", { colspan: 5, role: "cell", class: "empty" }, "Nothing is on the ring: messages are unroutable.")),
+            all.length === 0 && h("tr", { role: "row" }, h("td", { colspan: 6, role: "cell", class: "empty" }, "Nothing is on the ring: messages are unroutable.")),
             shown.map(d => this.#row(d, largest, heaviest)),
         );
         // Fields keep what their user types; all others follow the broker.
@@ -216,7 +216,6 @@ export class WeightEditor {
             this.#rows.set(key, newId("weight"));
         }
         const control = this.#rows.get(key);
-        const observed = this.#observed.get(key);
         const draft = this.#draft.get(key);
         const tone = this.#tones.of(key);
         const wrong = draft?.weight === null;
@@ -228,7 +227,7 @@ export class WeightEditor {
             {
                 "data-key": key,
                 role: "row",
-                class: `${draft ? "changed" : ""} ${key === this.#markedKey ? "marked" : ""}`,
+                class: `${draft ? "changed" : ""} ${isDown(d) ? "down" : ""} ${key === this.#markedKey ? "marked" : ""}`,
                 onpointerenter: () => this.#marked(key),
                 onpointerleave: () => this.#marked(null),
             },
@@ -239,6 +238,7 @@ export class WeightEditor {
                 h("a", { href: link }, d.destination),
                 d.destination_type === "exchange" && badge("exchange"),
                 draft && !wrong && badge(draft.weight === 0 ? "leaves" : d.weight === 0 ? "new" : `was ${d.weight}`, "change"),
+                d.state && h("small", { class: "detail" }, stateBadge(d.state), d.node),
             ),
             h(
                 "td",
@@ -263,14 +263,20 @@ export class WeightEditor {
                 }),
                 wrong && h("small", { id: `${control}-wrong`, class: "problem" }, `A whole number from 0 to ${count(HEAVIEST)}.`),
             ),
+            h(
+                "td",
+                { class: "numeric", role: "cell", "data-label": "Backlog" },
+                count(d.messages),
+                Number.isInteger(d.consumers) && h("small", { class: "detail" }, counted(d.consumers, "consumer")),
+            ),
             h("td", { class: "numeric", role: "cell", "data-label": "Expected" }, percent(d.share)),
             h(
                 "td",
                 { class: "numeric observed", role: "cell", "data-label": "Observed" },
-                h("span", null, percent(observed?.routed_share)),
-                comparison(d.share, observed?.routed_share, largest, tone),
+                h("span", null, percent(d.routed_share)),
+                comparison(d.share, d.routed_share, largest, tone),
             ),
-            h("td", { class: "numeric", role: "cell", "data-label": "Keys sampled" }, percent(observed?.sampled_share)),
+            h("td", { class: "numeric", role: "cell", "data-label": "Keys sampled" }, percent(d.sampled_share)),
         );
     }
 }

@@ -1,7 +1,8 @@
 // The ring of a consistent-hash exchange: who owns which share, what was observed, what a change would move.
 
 import { h, patch } from "./dom.js";
-import { count, dateTime, decimal, percent, probability } from "./format.js";
+import { count, counted, dateTime, decimal, percent, probability } from "./format.js";
+import { downWarning, incomplete, ringBanners, ringsBanner } from "./outage.js";
 import { attempt, badge, card, confirm, facts, notice, table } from "./parts.js";
 import { keyOf, ringFigure, Tones } from "./ring-figure.js";
 import { KeyTester } from "./ring-keys.js";
@@ -12,10 +13,11 @@ import { exchangeHref, href } from "./routes.js";
 const LIST_COLUMNS = [
     { title: "Exchange", cell: ring => h("a", { href: href("rings", ring.vhost, ring.exchange) }, ring.exchange) },
     { title: "Virtual host", minor: true, cell: ring => ring.vhost },
-    { title: "Algorithm", cell: ring => ring.algorithm },
+    { title: "Keys down", numeric: true, cell: ring => (ring.down_share > 0 ? badge(percent(ring.down_share), "bad") : "none") },
+    { title: "Algorithm", minor: true, cell: ring => ring.algorithm },
     { title: "Destinations", numeric: true, cell: ring => count(ring.destinations) },
-    { title: "Buckets", numeric: true, cell: ring => count(ring.bucket_count) },
-    { title: "Epoch", numeric: true, cell: ring => String(ring.epoch) },
+    { title: "Buckets", numeric: true, minor: true, cell: ring => count(ring.bucket_count) },
+    { title: "Epoch", numeric: true, minor: true, cell: ring => String(ring.epoch) },
     { title: "Digest", minor: true, cell: ring => h("code", null, ring.digest) },
 ];
 const HISTORY_COLUMNS = [
@@ -33,7 +35,7 @@ const NODE_COLUMNS = [
     { title: "Applied", numeric: true, cell: node => (node.applied_index === null ? "–" : count(node.applied_index)) },
 ];
 const AGREEMENT = {
-    same: ["good", "Every node sends each key to the same queue."],
+    same: ["good", "Every node sends each key to the same queue. The counts on this page cover all nodes."],
     behind: ["change", "Not all nodes have applied the last changes yet."],
     unknown: ["change", "Not all nodes have answered."],
     different: ["bad", "Nodes that have applied the same changes have different rings: they send keys to different queues."],
@@ -47,10 +49,12 @@ function told(changes) {
 
 export function ringsPage(view) {
     const list = h("div");
+    const banner = h("div");
     view.title("Rings");
-    view.add(card("Consistent-hash exchanges", list));
+    view.add(banner, card("Consistent-hash exchanges", list));
     view.live(async () => {
         const rings = await view.get(view.vhost === "" ? ["rings"] : ["rings", view.vhost]);
+        patch(banner, ringsBanner(rings));
         patch(
             list,
             table({
@@ -79,6 +83,7 @@ async function revert(view, path, change) {
                     " of the keys move, each to where it went then; this change and all since are undone.",
                 ),
                 h("p", null, told(preview.destinations.filter(d => d.weight_before !== d.weight_after))),
+                downWarning(preview),
             ],
             button: "Revert",
         });
@@ -99,14 +104,17 @@ const VERDICTS = {
 function verdict(u) {
     const [kind, text] = VERDICTS[u.verdict] ?? ["plain", ""];
     return [
-        h("p", { class: "verdict" }, badge(u.verdict, kind), " ", text),
+        h("p", { class: "verdict" }, badge(u.verdict, kind === "good" && u.down_share > 0 ? "plain" : kind), " ", text),
+        u.down_share > 0 &&
+            h("p", { class: "verdict" }, badge("down", "bad"), ` ${percent(u.down_share)} of the keys reach no queue, though they count as routed.`),
+        incomplete(u.unanswered_nodes),
         facts([
             ["p-value", h("span", null, probability(u.p_value), h("small", null, ` (below ${u.alpha}: not uniform)`))],
-            ["Chi-squared", u.chi_squared === null ? "–" : `${decimal(u.chi_squared)}, ${u.degrees_of_freedom} degrees of freedom`],
+            ["Chi-squared", u.chi_squared === null ? "–" : `${decimal(u.chi_squared)}, ${counted(u.degrees_of_freedom, "degree")} of freedom`],
             ["Cramér's V", decimal(u.cramers_v, 4)],
             ["Largest to mean", decimal(u.max_to_mean, 3)],
             ["Different keys", `about ${count(u.distinct_keys)}; judged: ${count(u.sampled_keys)}`],
-            ["Messages since this epoch", `${count(u.routed)} routed, ${count(u.unroutable)} unroutable`],
+            ["Messages in this epoch", `${count(u.routed)} routed, ${count(u.unroutable)} unroutable`],
         ]),
     ];
 }
@@ -130,6 +138,7 @@ export function ringPage(view) {
     const tones = new Tones();
     const state = { ring: null, marked: null, located: null };
     const identity = h("span", { class: "muted" });
+    const banners = h("div", { class: "banners" });
     const figure = h("div", { class: "figure" });
     const judged = h("div");
     const nodes = h("div");
@@ -182,6 +191,7 @@ export function ringPage(view) {
 
     view.title(exchange, identity, h("a", { class: "button", href: exchangeHref(vhost, exchange) }, "Its exchange"));
     view.add(
+        banners,
         h(
             "div",
             { class: "ring-page" },
@@ -200,29 +210,28 @@ export function ringPage(view) {
         card("Changes", history),
     );
     view.live(async () => {
-        const [ring, uniformity, views] = await Promise.all([
-            view.get(path),
-            view.get([...path, "uniformity"]),
-            view.get([...path, "nodes"]),
-        ]);
+        const [ring, views] = await Promise.all([view.get(path), view.get([...path, "nodes"])]);
         const another = state.ring?.epoch !== ring.epoch;
+        const outageChanged = state.ring?.down_share !== ring.down_share;
         state.ring = ring;
         ring.destinations.forEach(destination => tones.of(keyOf(destination)));
-        editor.show(ring, uniformity);
+        patch(banners, ringBanners(ring));
+        editor.show(ring);
         draw();
         patch(
             identity,
             `${vhost} · ${ring.algorithm} · hashes the ${ring.hash_on} · epoch ${ring.epoch} · digest `,
             h("code", null, ring.digest),
         );
-        patch(judged, verdict(uniformity));
+        patch(judged, verdict(ring));
         patch(nodes, agreement(views));
         patch(
             hot,
+            incomplete(ring.unanswered_nodes),
             table({
                 caption: "Hot keys",
                 columns: hotColumns,
-                rows: uniformity.hot_keys,
+                rows: ring.hot_keys,
                 key: key => key.key,
                 empty: "No key has a large share of the messages.",
             }),
@@ -230,6 +239,8 @@ export function ringPage(view) {
         if (another) {
             const changes = await view.get([...path, "history"]);
             patch(history, table({ caption: "Changes of the ring", columns: historyColumns, rows: changes, key: c => c.epoch }));
+        }
+        if (another || outageChanged) {
             await tester.ringChanged(ring.hash_on);
         }
     });

@@ -1,0 +1,30 @@
+// The messages that the broker has dropped, by reason.
+
+import { count, rate } from "./format.js";
+import { badge, table } from "./parts.js";
+
+const COLUMNS = [
+    { title: "Reason", cell: row => row.reason.replaceAll("_", " ") },
+    { title: "Since the nodes started", numeric: true, cell: row => count(row.total) },
+    { title: "Now", numeric: true, cell: row => (row.rate > 0 ? badge(rate(row.rate), "bad") : rate(row.rate)) },
+];
+
+/** Turns the successive overviews of one page into tables of totals and rates. */
+export class DropTable {
+    #previous = null;
+
+    next(overview) {
+        const now = { at: performance.now(), totals: overview.message_drops ?? {}, missing: String(overview.unanswered_nodes) };
+        // The totals jump when a node stops or starts to answer, which is no rate.
+        const before = this.#previous?.missing === now.missing ? this.#previous : null;
+        this.#previous = now;
+        const rows = Object.entries(now.totals)
+            .filter(([, total]) => total > 0)
+            .map(([reason, total]) => ({
+                reason,
+                total,
+                rate: before && Math.max(0, ((total - (before.totals[reason] ?? 0)) * 1000) / (now.at - before.at)),
+            }));
+        return table({ caption: "Dropped messages", columns: COLUMNS, rows, key: row => row.reason, empty: "No message has been dropped." });
+    }
+}

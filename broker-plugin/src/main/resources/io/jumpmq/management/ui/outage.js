@@ -1,0 +1,87 @@
+// How an outage looks: the states of queues, and the banners of rings and of the cluster.
+
+import { h } from "./dom.js";
+import { percent, someOf } from "./format.js";
+import { badge } from "./parts.js";
+import { href } from "./routes.js";
+
+const KINDS = { running: "good", down: "bad", stopped: "bad" };
+
+export const isDown = item => item.state === "down";
+
+/** The state of a queue, or of a ring's destination. */
+export function stateBadge(state) {
+    return badge(state, KINDS[state] ?? "change");
+}
+
+/** A red banner. Screen readers announce the headline only: the details change with every refresh. */
+export function outageBanner(key, headline, ...details) {
+    return h("p", { class: "banner outage", "data-key": key }, h("strong", { role: "alert" }, headline), " ", details);
+}
+
+/** The first of some destinations, and the nodes of all. */
+export function listed(destinations) {
+    const nodes = [...new Set(destinations.map(d => d.node).filter(Boolean))].sort();
+    return someOf(destinations.map(d => d.destination)) + (nodes.length > 0 ? ` (on ${nodes.join(", ")})` : "");
+}
+
+/** A banner for each kind of outage among the destinations of one ring. */
+export function ringBanners(ring) {
+    const [down, degraded, stopped] = ["down", "degraded", "stopped"].map(state => ring.destinations.filter(d => d.state === state));
+    return [
+        down.length > 0 &&
+            outageBanner(
+                "down",
+                `${percent(ring.down_share)} of the keys are down.`,
+                `They go to ${listed(down)}. Their messages are nacked, or dropped if published without confirms. `,
+                "Start the node, or set these weights to 0 to send the keys elsewhere.",
+            ),
+        degraded.length > 0 && outageBanner("degraded", "Some queues are down", `behind the exchange ${listed(degraded)}.`),
+        stopped.length > 0 && outageBanner("stopped", "Delivery has stopped", `at a damaged message in ${listed(stopped)}.`),
+    ];
+}
+
+/** One banner for all rings of a list that have keys down. */
+export function ringsBanner(rings) {
+    const worst = rings.filter(ring => ring.down_share > 0).sort((a, b) => b.down_share - a.down_share);
+    const shares = worst.map(ring => `${percent(ring.down_share)} on ${ring.exchange}`);
+    const target = worst.length === 1 ? href("rings", worst[0].vhost, worst[0].exchange) : href("rings");
+    return worst.length > 0 && outageBanner("rings", "Keys are down:", h("a", { href: target }, someOf(shares)));
+}
+
+/** A banner if the node that serves the pages cannot reach others. */
+export function clusterBanner(cluster) {
+    const names = cluster.nodes.filter(node => !node.reachable).map(node => node.name);
+    const [subject, their] = names.length === 1 ? [`Node ${names[0]} is`, "Its"] : [`Nodes ${names.join(", ")} are`, "Their"];
+    return (
+        names.length > 0 &&
+        outageBanner(
+            "cluster",
+            `${subject} unreachable.`,
+            `${their} queues are down; lists and totals leave out ${their.toLowerCase()} clients and messages.`,
+            !cluster.quorum && " There is no quorum: declarations and other changes are refused.",
+        )
+    );
+}
+
+/** Says which nodes are missing from the counts beside it. */
+export function incomplete(unanswered) {
+    return (
+        unanswered.length > 0 &&
+        h("p", { class: "verdict" }, badge("incomplete", "change"), ` No answer from ${unanswered.join(", ")}: the counts cover the other nodes only.`)
+    );
+}
+
+/** Warns of a change that moves keys to destinations that are down. */
+export function downWarning(change) {
+    const gains = d => change.flows.some(flow => flow.to === d.destination && flow.to_type === d.destination_type);
+    return (
+        change.moved_to_down > 0 &&
+        h(
+            "p",
+            { class: "problem" },
+            `${percent(change.moved_to_down)} of the keys move to destinations that are down: `,
+            `${listed(change.destinations.filter(d => isDown(d) && gains(d)))}.`,
+        )
+    );
+}
