@@ -65,7 +65,7 @@ final class RingLocateCommand implements Callable<Integer> {
         List<String> keys = new ArrayList<>(arguments);
         Keys.Taker printer = printer(keys);
         if (keys.isEmpty()) {
-            Keys.read(console.in(), printer);
+            Keys.read(console.in(), printer).forEach(console::complain);
         } else {
             Keys.of(keys, printer);
         }
