@@ -1,5 +1,6 @@
 // The messages that the broker has dropped, by reason.
 
+import { h } from "./dom.js";
 import { count, rate } from "./format.js";
 import { badge, table } from "./parts.js";
 
@@ -14,7 +15,10 @@ export class DropTable {
     #previous = null;
 
     next(overview) {
-        const now = { at: performance.now(), totals: overview.message_drops ?? {}, missing: String(overview.unanswered_nodes) };
+        if (!overview.message_drops) {
+            return h("p", { class: "empty" }, "Dropped messages are shown to users with the tag “monitoring”.");
+        }
+        const now = { at: performance.now(), totals: overview.message_drops, missing: String(overview.unanswered_nodes) };
         // The totals jump when a node stops or starts to answer, which is no rate.
         const before = this.#previous?.missing === now.missing ? this.#previous : null;
         this.#previous = now;

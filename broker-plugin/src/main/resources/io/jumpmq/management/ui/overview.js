@@ -59,7 +59,7 @@ export function overviewPage(view) {
     );
     view.live(async () => {
         const [overview, rings] = await Promise.all([view.get(["overview"], span.query()), view.get(["rings"])]);
-        const dropped = Object.values(overview.message_drops ?? {}).reduce((sum, total) => sum + total, 0);
+        const dropped = overview.message_drops && Object.values(overview.message_drops).reduce((sum, total) => sum + total, 0);
         patch(outage, ringsBanner(rings), incomplete(overview.unanswered_nodes ?? []));
         patch(drops, dropTable.next(overview));
         const stats = overview.message_stats ?? {};
