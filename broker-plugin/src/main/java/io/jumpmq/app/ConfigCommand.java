@@ -1,11 +1,26 @@
 package io.jumpmq.app;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.jumpmq.cli.Console;
+import io.jumpmq.cli.JumpMqCommand;
 import io.jumpmq.config.SampleFile;
+import io.jumpmq.config.Settings;
+import io.jumpmq.text.TextFile;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq config}: all settings, as a file to begin with. */
+/** {@code jumpmq config}: all settings, as a file to begin with; and {@code jumpmq config check}. */
 @Command(
         name = "config",
         description = "Prints a configuration file with every setting explained, commented out.",
@@ -21,5 +36,58 @@ final class ConfigCommand implements Callable<Integer> {
     public Integer call() {
         console.print(SampleFile.text());
         return 0;
+    }
+
+    @Command(
+            name = "check",
+            description = {
+                "Checks a configuration as 'jumpmq server --config FILE' would read it, and reports all problems at once.",
+                "That includes conf.d, the environment, and the certificates, secrets, plugins and definitions that it names. Definitions are checked as for a new node. It"
+                        + " opens no port and writes no file."
+            },
+            mixinStandardHelpOptions = true,
+            exitCodeListHeading = "%nExit codes:%n",
+            exitCodeList = {"0:no errors; there may be warnings", "2:the server would not start"})
+    int check(
+            @Parameters(paramLabel = "FILE", description = "The configuration file, or a directory of them.")
+                    Path file) {
+        Map<String, String> environment = System.getenv();
+        Settings settings = ServerCommand.sources(file, environment).buildLeniently();
+        Set<String> warnings = new LinkedHashSet<>(settings.warnings());
+        List<String> errors = run(new ConfigCheck(settings, environment), warnings);
+        print("error", errors);
+        print("warning", warnings);
+        print(
+                "note",
+                settings.ignored().stream().map(key -> key + " has no effect").toList());
+        console.print(file + (errors.isEmpty() ? " is valid: " : " is not valid: ") + counted(errors.size(), "error")
+                + ", " + counted(warnings.size(), "warning") + "\n");
+        return errors.isEmpty() ? 0 : JumpMqCommand.USAGE;
+    }
+
+    /** The warnings that a start would log are collected, and the rest of its log is dropped. */
+    private static List<String> run(ConfigCheck check, Set<String> warnings) {
+        Logger log = (Logger) LoggerFactory.getLogger("jumpmq");
+        ListAppender<ILoggingEvent> events = new ListAppender<>();
+        events.start();
+        log.addAppender(events);
+        log.setAdditive(false);
+        try {
+            return check.errors();
+        } finally {
+            log.setAdditive(true);
+            log.detachAppender(events);
+            events.list.stream()
+                    .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
+                    .forEach(event -> warnings.add(event.getFormattedMessage()));
+        }
+    }
+
+    private void print(String kind, Collection<String> lines) {
+        lines.forEach(line -> console.print(kind + ": " + TextFile.visible(line.replace('\n', ' ')) + "\n"));
+    }
+
+    private static String counted(int count, String noun) {
+        return count + " " + noun + (count == 1 ? "" : "s");
     }
 }

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,21 @@ record ListenerSettings(Settings settings, @Nullable String host) {
      * @throws IllegalArgumentException naming the key, and the file if there is one, when there cannot be such a listener
      */
     List<Listener> wanted() {
+        return Stream.of(Listener.Service.values())
+                .flatMap(service -> wanted(service).stream())
+                .toList();
+    }
+
+    /** Those of one service. */
+    List<Listener> wanted(Listener.Service service) {
+        return switch (service) {
+            case AMQP -> amqp();
+            case MANAGEMENT -> http(service, Options.MANAGEMENT);
+            case PROMETHEUS -> http(service, Options.PROMETHEUS);
+        };
+    }
+
+    private List<Listener> amqp() {
         List<Listener> wanted = new ArrayList<>();
         for (Address address : addresses(Options.NO_TCP, Options.TCP, Options.MORE_TCP)) {
             wanted.add(new Listener(Listener.Service.AMQP, socket(address), null));
@@ -38,8 +54,6 @@ record ListenerSettings(Settings settings, @Nullable String host) {
             Tls tls = tls(Options.TLS, Options.TLS_OPTIONS);
             secured.forEach(address -> wanted.add(new Listener(Listener.Service.AMQP, socket(address), tls)));
         }
-        addHttp(Listener.Service.MANAGEMENT, Options.MANAGEMENT, wanted);
-        addHttp(Listener.Service.PROMETHEUS, Options.PROMETHEUS, wanted);
         return wanted;
     }
 
@@ -58,7 +72,8 @@ record ListenerSettings(Settings settings, @Nullable String host) {
     }
 
     /** Without TLS, HTTP gives way to that with TLS, unless somebody has said where it is. */
-    private void addHttp(Listener.Service service, HttpOptions options, List<Listener> wanted) {
+    private List<Listener> http(Listener.Service service, HttpOptions options) {
+        List<Listener> wanted = new ArrayList<>();
         boolean isSecured = isWanted(options.tlsPort())
                 && (settings.isSet(options.tlsPort())
                         || settings.isSet(options.tls().certificates()));
@@ -70,6 +85,7 @@ record ListenerSettings(Settings settings, @Nullable String host) {
             Tls tls = tls(options.tlsPort(), options.tls());
             wanted.add(new Listener(service, socket(options.tlsPort(), options.tlsHost()), tls));
         }
+        return wanted;
     }
 
     private boolean isWanted(Option<Address> port) {

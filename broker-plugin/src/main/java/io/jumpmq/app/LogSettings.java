@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
 /** What the settings want to be logged, and where. */
@@ -72,8 +73,8 @@ record LogSettings(Settings settings) {
             console.setTarget(settings.get(Options.LOG_CONSOLE_STREAM).equals("stdout") ? "System.out" : "System.err");
             all.add(started(console, Options.LOG_TO_CONSOLE, context));
         }
-        Path file = file();
-        if (!file.toString().isEmpty()) {
+        Path file = file().orElse(null);
+        if (file != null) {
             all.add(started(appender(file, context), Options.LOG_TO_FILE, context));
             if (!Files.isRegularFile(file) || !Files.isWritable(file)) {
                 throw new IllegalArgumentException("cannot write the log file " + file + ": see "
@@ -84,16 +85,16 @@ record LogSettings(Settings settings) {
     }
 
     /** The log file; empty: none. */
-    private Path file() {
+    Optional<Path> file() {
         String name = settings.find(Options.LOG_FILE).orElse("");
         boolean isWanted = settings.isSet(Options.LOG_DIRECTORY)
                 || !settings.get(Options.LOG_CONSOLE)
                 || Options.fileLog().stream().anyMatch(settings::isSet);
         if (name.equals(NO_FILE) || (name.isEmpty() && !isWanted)) {
-            return Path.of("");
+            return Optional.empty();
         }
-        return Path.of(settings.get(Options.LOG_DIRECTORY))
-                .resolve(name.isEmpty() ? settings.get(Options.NODE_NAME) + ".log" : name);
+        return Optional.of(Path.of(settings.get(Options.LOG_DIRECTORY))
+                .resolve(name.isEmpty() ? settings.get(Options.NODE_NAME) + ".log" : name));
     }
 
     private FileAppender<ILoggingEvent> appender(Path file, LoggerContext context) {

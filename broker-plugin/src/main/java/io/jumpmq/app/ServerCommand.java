@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,11 +43,14 @@ import picocli.CommandLine.Option;
         exitCodeList = {
             "0:stopped in order",
             "2:did not start, or was forgotten by its cluster",
-            "3:the disk failed, or the data directory went, while it ran",
-            "4:the Java machine failed: memory ran out",
+            "3:the disk failed, or the data directory was removed, while it ran",
+            "4:the JVM ran out of memory",
             "70:a defect of JumpMQ"
         },
-        footer = {"", "'jumpmq config' prints a configuration file with all settings explained."})
+        footer = {
+            "",
+            "'jumpmq config' prints a configuration file with all settings explained; 'jumpmq config check FILE' checks one."
+        })
 final class ServerCommand implements Callable<Integer> {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
     private static final String GUEST = "guest";
@@ -143,6 +145,7 @@ final class ServerCommand implements Callable<Integer> {
         try {
             Settings settings = settings();
             RecentLog recent = new LogSettings(settings).apply();
+            ContainerLimit.warnIfMissed();
             broker = builder(settings)
                     .recentLog(recent::lines)
                     .giveUpUpon(process.stopped())
@@ -199,12 +202,14 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     /** What messages may take. */
-    private static long messageMemory(Settings settings) {
+    static long messageMemory(Settings settings) {
         long heap = Runtime.getRuntime().maxMemory();
         long max = (long) (heap * MAX_HEAP_SHARE);
         long wanted =
                 settings.find(Options.MEMORY_BYTES).orElseGet(() -> (long) (heap * settings.get(Options.MEMORY_SHARE)));
-        if (wanted > max) {
+        if (wanted > max && !settings.isSet(Options.MEMORY_BYTES)) {
+            LOG.warn("{} is above the maximum: {} applies", Options.MEMORY_SHARE.key(), MAX_HEAP_SHARE);
+        } else if (wanted > max) {
             LOG.warn(
                     "{} = {} is more than this Java has: its heap is {} bytes (-Xmx). Messages get {} of it.",
                     Options.MEMORY_BYTES.key(),
@@ -220,8 +225,8 @@ final class ServerCommand implements Callable<Integer> {
         return REFUSED;
     }
 
-    private Settings settings() {
-        Map<String, String> environment = System.getenv();
+    /** The settings of the configuration files and of the environment. */
+    static Settings.Builder sources(@Nullable Path config, Map<String, String> environment) {
         Settings.Builder settings = new Settings.Builder(environment);
         String file = environment.getOrDefault(CONFIG_VARIABLE, environment.get("RABBITMQ_CONFIG_FILE"));
         if (config != null) {
@@ -233,7 +238,11 @@ final class ServerCommand implements Callable<Integer> {
         if (more != null) {
             settings.file(Path.of(more));
         }
-        settings.environment();
+        return settings.environment();
+    }
+
+    private Settings settings() {
+        Settings.Builder settings = sources(config, System.getenv());
         set.forEach((key, value) -> settings.set("--set", key, value));
         option(settings, "--data-dir", Options.DATA_DIRECTORY, dataDirectory);
         option(settings, "--plugins-dir", Options.PLUGINS_DIRECTORY, pluginsDirectory);
@@ -254,16 +263,24 @@ final class ServerCommand implements Callable<Integer> {
         }
     }
 
-    private JumpMq.Builder builder(Settings settings) {
+    /** A broker with the first virtual host and user, and the plugins: all that definitions may refer to. */
+    static JumpMq.Builder newBroker(Settings settings) {
         JumpMq.Builder builder = JumpMq.builder()
-                .settings(settings)
                 .withoutUsers()
                 .vhost(settings.get(Options.DEFAULT_VHOST))
                 .user(settings.get(Options.DEFAULT_USER), settings.get(Options.DEFAULT_PASSWORD), tags(settings))
                 .permission(Permission.of(
                         settings.get(Options.DEFAULT_CONFIGURE),
                         settings.get(Options.DEFAULT_WRITE),
-                        settings.get(Options.DEFAULT_READ)))
+                        settings.get(Options.DEFAULT_READ)));
+        settings.find(Options.DEFAULT_QUEUE_TYPE).ifPresent(builder::defaultQueueType);
+        pluginsDirectory(settings).ifPresent(builder::pluginsDirectory);
+        return builder;
+    }
+
+    private JumpMq.Builder builder(Settings settings) {
+        JumpMq.Builder builder = newBroker(settings)
+                .settings(settings)
                 .loopbackUsers(loopbackUsers(settings))
                 .mechanisms(LoginSettings.of(settings))
                 .maxConnections(settings.get(Options.CONNECTION_MAX))
@@ -289,11 +306,9 @@ final class ServerCommand implements Callable<Integer> {
                         OnDamage.valueOf(settings.get(Options.STORE_ON_DAMAGE).toUpperCase(Locale.ROOT))))
                 .onStoreFailure(ServerCommand::onStoreFailure)
                 .onFatal(ServerCommand::giveUp);
-        pluginsDirectory(settings).ifPresent(builder::pluginsDirectory);
         settings.find(Options.THREADS).ifPresent(builder::threads);
         builder.port(-1);
         new ListenerSettings(settings, host).wanted().forEach(builder::listen);
-        settings.find(Options.DEFAULT_QUEUE_TYPE).ifPresent(builder::defaultQueueType);
         settings.find(Options.CLUSTER_NAME).ifPresent(builder::clusterName);
         String name = NodeName.of(settings);
         ClusterSettings cluster = ClusterSettings.of(settings, System.getenv(), host, name);
@@ -305,10 +320,7 @@ final class ServerCommand implements Callable<Integer> {
                         Set.copyOf(settings.members(Options.CORS_ORIGINS).values()),
                         settings.get(Options.CORS_MAX_AGE)))
                 .httpPaths(new HttpPaths(settings.get(Options.MANAGEMENT_PATH), settings.get(Options.PROMETHEUS_PATH)));
-        settings.find(Options.DEFINITIONS)
-                .or(() -> settings.find(Options.DEFINITIONS_PATH))
-                .or(() -> settings.find(Options.MANAGEMENT_DEFINITIONS))
-                .ifPresent(path -> read(Path.of(path)).forEach(builder::definitions));
+        DefinitionFiles.of(settings).forEach(file -> builder.definitions(DefinitionFiles.read(file)));
         settings.warnings().forEach(LOG::warn);
         settings.ignored().forEach(key -> LOG.info("{} makes no difference here", key));
         return builder;
@@ -353,25 +365,6 @@ final class ServerCommand implements Callable<Integer> {
     static long diskFree(double share) {
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         return (long) (system.getTotalMemorySize() * share);
-    }
-
-    /** A file, or those of a directory in the order of their names. */
-    private static List<byte[]> read(Path definitions) {
-        try {
-            if (!Files.isDirectory(definitions)) {
-                return List.of(Files.readAllBytes(definitions));
-            }
-            List<byte[]> all = new ArrayList<>();
-            try (Stream<Path> files = Files.list(definitions)) {
-                for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
-                    all.add(Files.readAllBytes(file));
-                }
-            }
-            return all;
-        } catch (IOException e) {
-            throw new IllegalArgumentException(
-                    Options.DEFINITIONS.key() + ": " + definitions + " cannot be read: " + e.getMessage(), e);
-        }
     }
 
     private static String[] tags(Settings settings) {

@@ -1,5 +1,6 @@
 package io.jumpmq.config;
 
+import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -8,10 +9,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Files in rabbitmq.conf's syntax: lines {@code key = value}, with {@code #} before comments. */
@@ -19,6 +22,17 @@ final class ConfFile {
     private static final String EXTENSION = ".conf";
     private static final String MORE = "conf.d";
     private static final Pattern VARIABLE = Pattern.compile("\\$\\((\\w+)\\)");
+    private static final Pattern COMMENT = Pattern.compile("[ \\t]#");
+
+    /** What is trimmed from keys and lines: also the no-break and zero-width spaces that come along from web pages. */
+    private static final Pattern PADDING =
+            Pattern.compile("^[\\p{Cc}\\p{Cf}\\p{Z}]+|(?<![\\p{Cc}\\p{Cf}\\p{Z}])[\\p{Cc}\\p{Cf}\\p{Z}]++$");
+
+    /** Characters that a value keeps, though they are hard to see or to tell from others. */
+    private static final Pattern DECEPTIVE =
+            Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Z}\\u2018\\u2019\\u201C\\u201D&&[^ \\t]]");
+
+    private static final int MAX_SHOWN = 80;
 
     /** A line that sets something. */
     record Entry(String where, String key, String value) {}
@@ -38,16 +52,27 @@ final class ConfFile {
      */
     List<Path> files(Path path) {
         if (Files.isDirectory(path)) {
+            noteErlangFiles(path);
             return in(path);
         }
-        Path extended = path.resolveSibling(path.getFileName() + EXTENSION);
-        Path file = Files.exists(path) || !Files.exists(extended) ? path : extended;
+        Path file = Stream.of("", EXTENSION, ".config")
+                .map(extension -> path.resolveSibling(path.getFileName() + extension))
+                .filter(Files::exists)
+                .findFirst()
+                .orElse(path);
+        if (!ErlangTerms.FILES.contains(String.valueOf(file.getFileName()))) {
+            noteErlangFiles(file.resolveSibling(""));
+        }
         List<Path> all = new ArrayList<>(List.of(file));
         Path more = file.resolveSibling(MORE);
         if (Files.isDirectory(more)) {
             all.addAll(in(more));
         }
         return all;
+    }
+
+    private void noteErlangFiles(Path directory) {
+        ErlangTerms.FILES.forEach(name -> ErlangTerms.noteIgnored(directory.resolve(name), problems));
     }
 
     private List<Path> in(Path directory) {
@@ -63,30 +88,66 @@ final class ConfFile {
 
     /** Tells what a file sets, line by line; its mistakes are noted. */
     void read(Path file, Consumer<Entry> then) {
-        List<String> lines;
+        List<TextFile.Line> lines;
         try {
-            lines = Files.readAllLines(file);
+            lines = TextFile.read(file).lines();
         } catch (NoSuchFileException e) {
             problems.error("there is no configuration file " + file);
             return;
         } catch (IOException e) {
-            problems.error("cannot read the configuration file " + file + ": " + e.getMessage());
+            problems.error("cannot read the configuration file " + file + ": " + TextFile.reason(e));
             return;
         }
-        for (int i = 0; i < lines.size(); i++) {
-            String where = file + ":" + (i + 1);
-            String line = lines.get(i).trim();
-            int equals = line.indexOf('=');
-            if (equals > 0 && !line.startsWith("#")) {
-                String key = line.substring(0, equals).trim();
-                String value = filled(where + ": " + key, value(line.substring(equals + 1)));
-                if (value != null) {
-                    then.accept(new Entry(where, key, value));
-                }
-            } else if (!line.isEmpty() && !line.startsWith("#")) {
-                problems.error(where + ": '" + line + "' is not of the form key = value");
-            }
+        if (ErlangTerms.isDocument(lines)) {
+            problems.error(file + ErlangTerms.NOT_READ);
+            return;
         }
+        lines.forEach(line -> read(file + ":" + line.number(), line, then));
+    }
+
+    private void read(String where, TextFile.Line line, Consumer<Entry> then) {
+        String text = unpadded(line.text());
+        if (text.isEmpty() || text.startsWith("#")) {
+            return;
+        } else if (text.indexOf('=') <= 0) {
+            problems.error(where + ": " + shown(text) + " is not of the form key = value");
+            return;
+        }
+        String[] keyAndRest = line.text().split("=", 2);
+        String key = unpadded(keyAndRest[0]);
+        String written = value(keyAndRest[1]);
+        if (line.strayColumn() > 0 && (key + written).contains("\uFFFD")) {
+            problems.error(where + ": column " + line.strayColumn() + " is not UTF-8: save the file as UTF-8");
+            return;
+        }
+        Matcher deceptive = DECEPTIVE.matcher(written);
+        if (deceptive.find()) {
+            int character = deceptive.group().codePointAt(0);
+            problems.warning(String.format(
+                    Locale.ROOT,
+                    "%s: the value of %s contains U+%04X (%s), which counts as part of it: retype the line if that is"
+                            + " not intended",
+                    where,
+                    key,
+                    character,
+                    String.valueOf(Character.getName(character)).toLowerCase(Locale.ROOT)));
+        }
+        String value = filled(where + ": " + key, written);
+        if (value != null) {
+            then.accept(new Entry(where, key, value));
+        }
+    }
+
+    private static String unpadded(String text) {
+        return PADDING.matcher(text).replaceAll("");
+    }
+
+    /** A malformed line for its error, unless it may hold a secret. */
+    private static String shown(String line) {
+        if (line.contains("pass") || line.contains("secret")) {
+            return "this line";
+        }
+        return "'" + TextFile.visible(line.length() <= MAX_SHOWN ? line : line.substring(0, MAX_SHOWN) + "…") + "'";
     }
 
     /** Without the comment that may follow, and without quotes. */
@@ -95,8 +156,7 @@ final class ConfFile {
         if (value.length() >= 2 && value.startsWith("'") && value.indexOf('\'', 1) > 0) {
             return value.substring(1, value.indexOf('\'', 1));
         }
-        int comment = value.indexOf(" #");
-        return (comment < 0 ? value : value.substring(0, comment)).trim();
+        return COMMENT.split(value, 2)[0].trim();
     }
 
     /** With variables in place of their names; null when there is no such variable. */

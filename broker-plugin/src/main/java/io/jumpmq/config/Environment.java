@@ -3,6 +3,7 @@ package io.jumpmq.config;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -42,6 +43,7 @@ final class Environment {
             "RABBITMQ_DEFAULT_PASS", Options.DEFAULT_PASSWORD,
             "RABBITMQ_DEFAULT_VHOST", Options.DEFAULT_VHOST,
             "RABBITMQ_NODENAME", Options.NODE_NAME,
+            "RABBITMQ_NODE_NAME", Options.NODE_NAME,
             "RABBITMQ_LOG_BASE", Options.LOG_DIRECTORY);
 
     /** Where RabbitMQ keeps its data, the most exact last. */
@@ -50,7 +52,7 @@ final class Environment {
     /** Of RabbitMQ's inner life, or read elsewhere. */
     private static final Pattern WITHOUT_EFFECT = Pattern.compile("RABBITMQ_(DATA_DIR|MNESIA_BASE|MNESIA_DIR|LOGS"
             + "|NODE_PORT|NODE_IP_ADDRESS|CONFIG_FILES?|VERSION|HOME|PGP_KEY_ID|PID_FILE|KEEP_PID_FILE_ON_EXIT|DIST_PORT"
-            + "|ERLANG_COOKIE|USE_LONGNAME|ENABLED_PLUGINS(_FILE)?|PLUGINS_DIR|PLUGINS_EXPAND_DIR|SERVER_.*|CTL_.*|CLI_.*"
+            + "|ERL(ANG)?_COOKIE|USE_LONGNAME|ENABLED_PLUGINS(_FILE)?|PLUGINS_DIR|PLUGINS_EXPAND_DIR|SERVER_.*|CTL_.*|CLI_.*"
             + "|IO_THREAD_POOL_SIZE|MAX_NUMBER_OF_(PROCESSES|ATOMS)|DISTRIBUTION_BUFFER_SIZE|SCHEDULER_BIND_TYPE"
             + "|(FORCED_)?FEATURE_FLAGS.*|MOTD_FILE|SCHEMA_DIR|GENERATED_CONFIG_DIR|QUORUM_DIR|STREAM_DIR|UPGRADE_LOG"
             + "|PRODUCT_(NAME|VERSION)|DEFAULT_ALLOC_ARGS|ALLOC_ARGS|BOOT_MODULE|SYS_PREFIX|SCRIPTS_DIR|EXT_DIR|BASE"
@@ -77,6 +79,7 @@ final class Environment {
             }
         });
         readPlaces();
+        noteErlangTerms();
         environment.forEach((name, value) -> {
             if (name.startsWith(OURS) && !NO_SETTINGS.contains(name)) {
                 if (!isInjected(name, value)) {
@@ -169,6 +172,16 @@ final class Environment {
                     "RABBITMQ_LOGS",
                     Options.LOG_FILE.key(),
                     Path.of(logs).toAbsolutePath().toString());
+        }
+    }
+
+    private void noteErlangTerms() {
+        String advanced = given("RABBITMQ_ADVANCED_CONFIG_FILE");
+        if (!advanced.isEmpty()) {
+            ErlangTerms.noteIgnored(Path.of(advanced), problems);
+        }
+        for (String name : List.of("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "RABBITMQ_SERVER_START_ARGS")) {
+            ErlangTerms.requireInternalBackend(name, given(name), problems);
         }
     }
 

@@ -2,6 +2,7 @@ package io.jumpmq.config;
 
 import io.jumpmq.security.NamePattern;
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
@@ -40,25 +41,49 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
                 String::valueOf);
     }
 
-    /** As {@link #wholeNumber}, or {@code infinity} for the most. */
-    static Kind<Integer> wholeNumberOrInfinity(int min, int max) {
-        Kind<Integer> number = wholeNumber(min, max);
+    /** A bound, which files set very high to mean none: a larger number counts as the maximum. */
+    static Kind<Integer> bound(int min, int max) {
+        return new Kind<>(
+                "a whole number from " + min + " (at most " + max + " applies)",
+                text -> (int) capped(text, min, max),
+                String::valueOf);
+    }
+
+    /** As {@link #bound}, or {@code infinity} for the most. */
+    static Kind<Integer> boundOrInfinity(int min, int max) {
+        Kind<Integer> number = bound(min, max);
         return new Kind<>(
                 number.allowed + ", or infinity",
                 text -> text.equals("infinity") ? max : number.parse(text),
                 String::valueOf);
     }
 
-    /** Milliseconds; 0, or one of RabbitMQ's words, for a time that never passes. */
+    /** As {@link #timeout(long)}, of at most 24 days. */
     static Kind<Integer> timeout() {
-        Kind<Integer> number = wholeNumber(0, Integer.MAX_VALUE);
+        Kind<Long> timeout = timeout(Integer.MAX_VALUE);
+        return new Kind<>(timeout.allowed, text -> timeout.parse(text).intValue(), String::valueOf);
+    }
+
+    /** Milliseconds, as a {@link #bound}; 0, or one of RabbitMQ's words, for a time that never passes. */
+    static Kind<Long> timeout(long max) {
         return new Kind<>(
-                number.allowed + ", or one of undefined, false, infinity",
+                "a whole number from 0 (at most " + max + " applies), or one of undefined, false, infinity",
                 text -> switch (text) {
-                    case "undefined", "false", "infinity" -> 0;
-                    default -> number.parse(text);
+                    case "undefined", "false", "infinity" -> 0L;
+                    default -> capped(text, 0, max);
                 },
                 String::valueOf);
+    }
+
+    private static long capped(String text, long min, long max) {
+        return within(new BigInteger(text).min(BigInteger.valueOf(max)).longValueExact(), min, max);
+    }
+
+    /** Whether a text is a larger whole number than the value that it was read as. */
+    static boolean wasCapped(String text, Object value) {
+        return (value instanceof Integer || value instanceof Long)
+                && text.matches("\\d+")
+                && new BigInteger(text).compareTo(BigInteger.valueOf(((Number) value).longValue())) > 0;
     }
 
     /** Bytes, with the units of rabbitmq.conf: kB, MB, GB are powers of 1000; kiB, MiB, GiB and k, M, G of 1024. */
@@ -137,14 +162,6 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
 
     static Kind<String> nodeName() {
         return matching("a name such as jumpmq or jumpmq@host", "[\\w.-]+(@[\\w.:-]+)?");
-    }
-
-    /** How nodes find each other, in RabbitMQ's words, with and without the beginning that its plugins' names have. */
-    static Kind<String> discovery() {
-        Kind<String> word = matching(
-                "classic_config or dns; in Kubernetes dns, with the name of a headless service",
-                "(rabbit_peer_discovery_)?(classic_config|dns)");
-        return new Kind<>(word.allowed, text -> word.parse(text).replace("rabbit_peer_discovery_", ""), text -> text);
     }
 
     /** What a URL's path begins with: nothing, or segments; without a slash at its end. */

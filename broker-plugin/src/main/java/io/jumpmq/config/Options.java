@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** All settings. RabbitMQ's have its names, meanings and defaults; those of our own begin with {@code jumpmq.} or {@code cluster.}. */
 public final class Options {
     private static final int MAX_PORTABLE_INT = 65_535;
+    private static final long TEN_YEARS_MILLIS = 315_360_000_000L;
 
     public static final Option<Address> TCP = new Option<>(
             "listeners.tcp.default",
@@ -104,24 +105,24 @@ public final class Options {
             "The most channels of a connection; 0 for the protocol's own limit.");
 
     public static final Option<Integer> CONNECTION_MAX = new Option<>(
-            "connection_max", Kind.wholeNumberOrInfinity(1, 1_000_000), 100_000, "The most connections at a time.");
+            "connection_max", Kind.boundOrInfinity(1, 1_000_000), 100_000, "The most connections at a time.");
 
     public static final Option<Integer> HANDSHAKE_TIMEOUT = new Option<>(
             "handshake_timeout",
-            Kind.wholeNumber(1, 600_000),
+            Kind.bound(1, Integer.MAX_VALUE),
             10_000,
             "How long a client may take to open its connection, in milliseconds.");
 
     public static final Option<Integer> SEND_TIMEOUT = new Option<>(
             "tcp_listen_options.send_timeout",
-            Kind.wholeNumber(0, 3_600_000),
+            Kind.timeout(),
             30_000,
             "A client that does not read is closed when no byte could be sent to it for so long, in milliseconds; 0 for never.");
 
-    public static final Option<Integer> CONSUMER_TIMEOUT = new Option<>(
+    public static final Option<Long> CONSUMER_TIMEOUT = new Option<>(
             "consumer_timeout",
-            Kind.timeout(),
-            1_800_000,
+            Kind.timeout(TEN_YEARS_MILLIS),
+            1_800_000L,
             "How long a consumer may take to acknowledge a delivery, in milliseconds; 0: for ever.");
 
     public static final Option<Long> MAX_MESSAGE_SIZE =
@@ -135,9 +136,9 @@ public final class Options {
 
     public static final Option<Double> MEMORY_SHARE = new Option<>(
             "vm_memory_high_watermark.relative",
-            Kind.decimal(0, 0.9),
+            Kind.decimal(0, 1),
             0.4,
-            "The share of the Java heap that messages may take; beyond it publishers wait. With 0 all do.");
+            "The share of the Java heap that messages may take; beyond it publishers wait. With 0 all do. At most 0.9 applies.");
 
     public static final Option<Long> MEMORY_BYTES = new Option<>(
             "vm_memory_high_watermark.absolute",
@@ -233,7 +234,7 @@ public final class Options {
 
     public static final Option<Integer> CORS_MAX_AGE = new Option<>(
             "management.cors.max_age",
-            Kind.wholeNumber(0, 86_400),
+            Kind.bound(0, 86_400),
             1800,
             "For how long a browser need not ask again whether they may, in seconds.");
 
@@ -271,7 +272,10 @@ public final class Options {
             new Option<>("log.console", Kind.truth(), true, "Whether the console is told what happens.");
 
     public static final Option<String> LOG_CONSOLE_STREAM = new Option<>(
-            "log.console.stdio", Kind.choice("stdout", "stderr"), "stderr", "What of the console is written to.");
+            "log.console.stdio",
+            Kind.choice("stdout", "stderr"),
+            "stderr",
+            "Whether the console log goes to stdout or stderr.");
 
     public static final LogOptions LOG_TO_CONSOLE = LogOptions.under("log.console", "the console");
 
@@ -300,8 +304,8 @@ public final class Options {
             100L << 20,
             "Beyond which a new log file is begun; 0 for never.");
 
-    public static final Option<Integer> LOG_ROTATION_COUNT = new Option<>(
-            "log.file.rotation.count", Kind.wholeNumber(0, 10_000), 10, "How many older log files are kept.");
+    public static final Option<Integer> LOG_ROTATION_COUNT =
+            new Option<>("log.file.rotation.count", Kind.bound(0, 10_000), 10, "How many older log files are kept.");
 
     public static final Option<Boolean> LOG_ROTATION_COMPRESS =
             new Option<>("log.file.rotation.compress", Kind.truth(), false, "Whether those are compressed.");
@@ -356,6 +360,7 @@ public final class Options {
                     ClusterOptions.all(),
                     MANAGEMENT.all(),
                     PROMETHEUS.all(),
+                    ListenerAliases.all(),
                     List.of(
                             MANAGEMENT_PATH,
                             CORS_ORIGINS,

@@ -47,6 +47,10 @@ final class Problems {
         }
     }
 
+    List<String> errors() {
+        return List.copyOf(errors);
+    }
+
     /** A line for each reason, with all that it is the reason for. */
     List<String> warnings() {
         List<String> all = new ArrayList<>(warnings);

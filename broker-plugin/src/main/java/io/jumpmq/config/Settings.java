@@ -1,5 +1,6 @@
 package io.jumpmq.config;
 
+import io.jumpmq.text.TextFile;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashMap;
@@ -17,19 +18,18 @@ import java.util.Set;
  */
 public final class Settings {
     private final Map<Option<?>, Map<String, Object>> values;
-    private final List<String> warnings;
-    private final List<String> ignored;
+    private final Problems problems;
 
     private Settings(Map<Option<?>, Map<String, Object>> values, Problems problems) {
         this.values = values;
-        this.warnings = problems.warnings();
-        this.ignored = problems.ignored();
+        this.problems = problems;
     }
 
     /** Collects settings, source by source, and what is wrong with them. */
     public static final class Builder {
         private final Map<String, String> environment;
         private final Map<Option<?>, Map<String, Object>> values = new HashMap<>();
+        private final Map<String, ConfFile.Entry> unsupported = new LinkedHashMap<>();
         private final Problems problems = new Problems();
 
         /** Without an environment. */
@@ -71,13 +71,14 @@ public final class Settings {
                 put(where, option, key, text);
                 return this;
             }
+            unsupported.put(key, new ConfFile.Entry(where, key, text));
             RabbitMqKeys.Verdict verdict = RabbitMqKeys.verdict(key, text);
             switch (verdict.kind()) {
                 case IGNORED -> problems.ignored(where + ": " + key);
                 case MISSED -> problems.missed(where + ": " + key, verdict.why());
                 case UNKNOWN ->
-                    problems.error(
-                            where + ": there is no setting " + key + nearest(key) + "; 'jumpmq config' lists them");
+                    problems.error(where + ": there is no setting " + TextFile.visible(key) + nearest(key)
+                            + "; 'jumpmq config' lists them");
             }
             return this;
         }
@@ -87,10 +88,14 @@ public final class Settings {
                 if (text.startsWith("encrypted:")) {
                     throw new IllegalArgumentException("encrypted values cannot be read");
                 }
-                values.computeIfAbsent(option, unused -> new LinkedHashMap<>())
-                        .put(option.member(key), option.kind().parse(text));
+                Object value = option.kind().parse(text);
+                values.computeIfAbsent(option, unused -> new LinkedHashMap<>()).put(option.member(key), value);
+                if (Kind.wasCapped(text, value)) {
+                    problems.warning(
+                            where + ": " + key + " = " + text + " is above the maximum: " + value + " applies");
+                }
             } catch (IllegalArgumentException e) {
-                String shown = Options.PASSWORDS.contains(option) ? "" : " = " + text;
+                String shown = Options.PASSWORDS.contains(option) ? "" : " = " + TextFile.visible(text);
                 problems.error((where.equals(key) ? key : where + ": " + key) + shown + ": " + e.getMessage());
             }
         }
@@ -128,9 +133,19 @@ public final class Settings {
          * @throws ConfigException with everything that is wrong, each on a line that names file and line, or the variable
          */
         public Settings build() {
-            warnAboutPasswords();
+            Settings settings = buildLeniently();
             problems.requireNone();
-            return new Settings(values, problems);
+            return settings;
+        }
+
+        /** All that was set correctly, to look for further problems in; {@link Settings#errors} has the rest. */
+        public Settings buildLeniently() {
+            Settings settings = new Settings(values, problems);
+            ListenerAliases.resolve(settings)
+                    .forEach((option, value) -> values.putIfAbsent(option, new LinkedHashMap<>(Map.of("", value))));
+            new AccessRestrictions(settings, unsupported, problems).check();
+            warnAboutPasswords();
+            return settings;
         }
 
         private void warnAboutPasswords() {
@@ -141,14 +156,26 @@ public final class Settings {
         }
     }
 
+    /** What makes them unusable, each in a line. */
+    public List<String> errors() {
+        return problems.errors();
+    }
+
+    /** The same, as if this option had not been set. */
+    public Settings without(Option<?> option) {
+        Map<Option<?>, Map<String, Object>> others = new HashMap<>(values);
+        others.remove(option);
+        return new Settings(others, problems);
+    }
+
     /** What was asked for and does not hold, in sentences for the log. */
     public List<String> warnings() {
-        return warnings;
+        return problems.warnings();
     }
 
     /** Keys of RabbitMQ's that were given and make no difference here, each with where. */
     public List<String> ignored() {
-        return ignored;
+        return problems.ignored();
     }
 
     /** What holds, by key; of passwords only that there is one. */

@@ -59,7 +59,7 @@ class RabbitMqKeysTest {
         assertThat(RabbitMqKeys.verdict("cluster_formation.node_type", "disc").kind())
                 .as("the longest line counts")
                 .isEqualTo(RabbitMqKeys.Kind.IGNORED);
-        assertThat(RabbitMqKeys.verdict("cluster_formation.k8s.host", "h").kind())
+        assertThat(RabbitMqKeys.verdict("cluster_formation.consul.host", "h").kind())
                 .isEqualTo(RabbitMqKeys.Kind.MISSED);
         assertThat(RabbitMqKeys.verdict("mgtt.vhost", "h").kind()).isEqualTo(RabbitMqKeys.Kind.UNKNOWN);
     }

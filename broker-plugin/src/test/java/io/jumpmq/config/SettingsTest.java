@@ -86,7 +86,7 @@ class SettingsTest {
                 "or an address and a port such as 127.0.0.1:5672 or [::1]:5672, or none");
         refused("max_message_size = 1GB", "it must be a size from 1 to 512MiB, such as 64MB or 67108864");
         refused("loopback_users.guest = maybe", "loopback_users.guest = maybe: it must be true or false");
-        refused("vm_memory_high_watermark.relative = NaN", "it must be a number from 0 to 0.9");
+        refused("vm_memory_high_watermark.relative = NaN", "it must be a number from 0 to 1");
         assertThatThrownBy(() -> new Settings.Builder()
                         .file(directory.resolve("none.conf"))
                         .build())
@@ -156,7 +156,8 @@ class SettingsTest {
 
     @Test
     void whatIsMissedIsAWarningThatSaysWhatOnceForAllItsKeys() throws IOException {
-        Settings settings = read("mqtt.vhost = /\nproxy_protocol = true\nmqtt.prefetch = 5\nauth_backends.1 = ldap");
+        Settings settings = read(
+                "mqtt.vhost = /\nproxy_protocol = true\nmqtt.prefetch = 5\nauth_backends.1 = ldap\nauth_backends.2 = internal");
         assertThat(settings.warnings())
                 .extracting(line -> line.replaceAll("[^ ]*conf:", ""))
                 .containsExactly(
@@ -226,7 +227,7 @@ class SettingsTest {
                 .isEqualTo(1_000);
         refused(
                 "consumer_timeout = never",
-                "it must be a whole number from 0 to 2147483647, or one of undefined, false, infinity");
+                "it must be a whole number from 0 (at most 315360000000 applies), or one of undefined, false, infinity");
     }
 
     @Test

@@ -3,11 +3,13 @@ package io.jumpmq.cluster.link;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -100,8 +102,11 @@ public final class ClusterSecret {
                 "",
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         try {
-            Files.writeString(whole, HexFormat.of().formatHex(random) + "\n");
+            Files.writeString(whole, HexFormat.of().formatHex(random) + "\n", StandardOpenOption.SYNC);
             Files.createLink(file, whole);
+            try (FileChannel entries = FileChannel.open(directory)) {
+                entries.force(true);
+            }
         } catch (FileAlreadyExistsException e) {
             // Another node was faster.
         } finally {

@@ -120,7 +120,11 @@ final class Handshake {
         if (isJoining ? service != Service.MEMBERS : !Objects.equals(peer.cluster(), self.cluster())) {
             throw new LinkException(
                     isJoining ? Refusal.NOT_SERVED : Refusal.OTHER_CLUSTER,
-                    "node " + self + " belongs to " + clusterOf(self) + ", node " + peer + " to " + clusterOf(peer));
+                    "node " + self + " belongs to " + clusterOf(self) + ", node " + peer + " to " + clusterOf(peer)
+                            + (isJoining
+                                    ? ""
+                                    : ": two clusters never merge. Correct the address or DNS name, or have the nodes of one"
+                                            + " leave it and join the other with jumpmq cluster join"));
         }
     }
 

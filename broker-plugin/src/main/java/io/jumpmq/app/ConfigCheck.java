@@ -1,0 +1,135 @@
+package io.jumpmq.app;
+
+import io.jumpmq.config.ClusterOptions;
+import io.jumpmq.config.Options;
+import io.jumpmq.config.Settings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Finds everything in a configuration that would stop a start, with the code that a start uses. It opens no port and writes no file.
+ * Like a start, that code logs its warnings.
+ */
+final class ConfigCheck {
+    /** Takes the place of a secret file that is not there yet. */
+    private static final String STAND_IN_SECRET = "a stand-in that no node uses";
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private final Settings settings;
+    private final Map<String, String> environment;
+    private final Set<String> errors = new LinkedHashSet<>();
+
+    ConfigCheck(Settings settings, Map<String, String> environment) {
+        this.settings = settings;
+        this.environment = environment;
+    }
+
+    /** What would stop the start, each in a line. */
+    List<String> errors() {
+        errors.addAll(settings.errors());
+        checkListeners();
+        passes(this::checkCluster);
+        ServerCommand.messageMemory(settings);
+        requireWritable(Options.DATA_DIRECTORY.key(), Path.of(settings.get(Options.DATA_DIRECTORY)), true);
+        new LogSettings(settings).file().ifPresent(file -> requireWritable(Options.LOG_FILE.key(), file, false));
+        passes(this::checkPluginsAndDefinitions);
+        return List.copyOf(errors);
+    }
+
+    private boolean passes(Step step) {
+        try {
+            step.run();
+            return true;
+        } catch (IOException | IllegalArgumentException e) {
+            String.valueOf(e.getMessage()).lines().forEach(errors::add);
+            return false;
+        }
+    }
+
+    private void checkListeners() {
+        List<Listener> all = new ArrayList<>();
+        for (Listener.Service service : Listener.Service.values()) {
+            passes(() -> all.addAll(new ListenerSettings(settings, null).wanted(service)));
+        }
+        for (int i = 0; i < all.size(); i++) {
+            Listener listener = all.get(i);
+            if (listener.address().isUnresolved()) {
+                errors.add("cannot listen on " + listener.address().getHostString() + ": unknown host");
+            } else if (all.subList(0, i).stream().anyMatch(other -> collide(listener, other))) {
+                errors.add("two listeners are set to port " + listener.address().getPort());
+            }
+        }
+    }
+
+    private static boolean collide(Listener a, Listener b) {
+        return a.address().getPort() != 0
+                && a.address().getPort() == b.address().getPort()
+                && !b.address().isUnresolved()
+                && (a.address().equals(b.address())
+                        || a.address().getAddress().isAnyLocalAddress()
+                        || b.address().getAddress().isAnyLocalAddress());
+    }
+
+    /** A start creates a missing secret file if its node founds the cluster: here a stand-in keeps it from that. */
+    private void checkCluster() throws IOException {
+        Path missing = settings.find(ClusterOptions.SECRET_FILE)
+                .map(Path::of)
+                .filter(Files::notExists)
+                .orElse(null);
+        Map<String, String> variables = new HashMap<>(environment);
+        Settings checked = settings;
+        if (missing != null && variables.putIfAbsent(ClusterOptions.SECRET_VARIABLE, STAND_IN_SECRET) == null) {
+            checked = settings.without(ClusterOptions.SECRET_FILE);
+        }
+        ClusterSettings cluster = ClusterSettings.of(checked, variables, null, NodeName.of(settings));
+        if (cluster == null) {
+            return;
+        }
+        passes(cluster::tlsContext);
+        if (missing != null && cluster.discovery().mayFound()) {
+            requireWritable(ClusterOptions.SECRET_FILE.key(), missing, false);
+        } else if (missing != null) {
+            new SecretFile(missing).read(false);
+        }
+    }
+
+    /** It is there and writable, or can be created. */
+    private void requireWritable(String key, Path path, boolean directory) {
+        Path wanted = path.toAbsolutePath();
+        Path existing = wanted;
+        while (!Files.exists(existing) && existing.getParent() != null) {
+            existing = existing.getParent();
+        }
+        boolean needsDirectory = directory || !existing.equals(wanted);
+        if (Files.isDirectory(existing) != needsDirectory) {
+            errors.add(key + ": " + existing + (needsDirectory ? " is not a directory" : " is a directory"));
+        } else if (!Files.isWritable(existing)) {
+            errors.add(key + ": cannot write " + wanted + ": this user has no permission for " + existing);
+        }
+    }
+
+    /** Only a catalog can judge definitions: they are imported into an empty one in memory, which has no listener. */
+    private void checkPluginsAndDefinitions() {
+        JumpMq.Builder trial = ServerCommand.newBroker(settings).port(-1).threads(1);
+        List<Path> files = DefinitionFiles.of(settings);
+        long unreadable = files.stream()
+                .filter(file -> !passes(() -> trial.definitions(DefinitionFiles.read(file))))
+                .count();
+        if (unreadable > 0) {
+            trial.definitions.clear(); // The others may build on those.
+        }
+        if (!trial.definitions.isEmpty() || trial.pluginsDirectory != null) {
+            trial.start().close();
+        }
+    }
+}

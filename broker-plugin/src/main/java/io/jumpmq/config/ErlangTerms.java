@@ -1,0 +1,60 @@
+package io.jumpmq.config;
+
+import io.jumpmq.text.TextFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** RabbitMQ's configuration in Erlang's term format. JumpMQ does not read it, but recognises it in order to say so. */
+final class ErlangTerms {
+    static final String NOT_READ =
+            " is in Erlang's term format (rabbitmq.config, advanced.config), which JumpMQ does not"
+                    + " read: rewrite its settings as lines of key = value; 'jumpmq config' lists them";
+
+    /** The files that RabbitMQ reads beside rabbitmq.conf, or in its place. */
+    static final List<String> FILES = List.of("advanced.config", "rabbitmq.config");
+
+    private static final Pattern DOCUMENT = Pattern.compile("\\s*\\[\\s*(\\{|]\\s*\\.)");
+    private static final Pattern BACKENDS = Pattern.compile("\\bauth_backends[\\s,'\"]*\\[([^]]*)]");
+
+    private ErlangTerms() {}
+
+    static boolean isDocument(List<TextFile.Line> lines) {
+        return DOCUMENT.matcher(withoutComments(lines)).lookingAt();
+    }
+
+    private static String withoutComments(List<TextFile.Line> lines) {
+        return lines.stream().map(line -> line.text().replaceFirst("%.*", "")).collect(Collectors.joining("\n"));
+    }
+
+    /** Notes a file that RabbitMQ would read, if it is there and sets something. */
+    static void noteIgnored(Path file, Problems problems) {
+        if (!Files.isRegularFile(file)) {
+            return;
+        }
+        try {
+            String terms = withoutComments(TextFile.read(file).lines());
+            if (terms.contains("{")) {
+                problems.warning(file + NOT_READ);
+                requireInternalBackend(file.toString(), terms, problems);
+            }
+        } catch (IOException e) {
+            problems.warning(file + " is ignored, and cannot be read: " + TextFile.reason(e));
+        }
+    }
+
+    /** As {@link AccessRestrictions} does for rabbitmq.conf. A pair in the list splits authentication from authorisation. */
+    static void requireInternalBackend(String where, String terms, Problems problems) {
+        Matcher backends = BACKENDS.matcher(terms);
+        if (backends.find()
+                && !backends.group(1).replaceAll("\\{[^}]*}", "").contains("rabbit_auth_backend_internal")) {
+            problems.error(
+                    where + ": auth_backends: JumpMQ supports only rabbit_auth_backend_internal, and this list does"
+                            + " not allow it: its users, such as guest, would get in. Add it to the list to use them");
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package io.jumpmq.config;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** RabbitMQ's other names for where HTTP listens. Each sets its usual counterpart, unless that is set too. */
+final class ListenerAliases {
+    private static final Option<Address> PORT = new Option<>(
+            "management.listener.port",
+            Kind.address(),
+            null,
+            "The older name of management.tcp.port, or of management.ssl.port with management.listener.ssl = true.");
+
+    private static final Option<String> HOST = new Option<>(
+            "management.listener.ip",
+            Kind.text("an address"),
+            null,
+            "The older name of management.tcp.ip, or of management.ssl.ip with management.listener.ssl = true.");
+
+    private static final Option<Boolean> SECURED = new Option<>(
+            "management.listener.ssl",
+            Kind.truth(),
+            false,
+            "Whether management.listener.port (15672 unless set) uses TLS. management.listener.ssl_opts is then the older"
+                    + " name of management.ssl.");
+
+    private static final TlsOptions TLS = TlsOptions.under("management.listener.ssl_opts");
+
+    private static final Option<String> NO_METRICS = new Option<>(
+            "prometheus.tcp.listener", Kind.choice("none"), null, "none: the same as prometheus.tcp.port = none.");
+
+    private ListenerAliases() {}
+
+    static List<Option<?>> all() {
+        List<Option<?>> all = new ArrayList<>(List.of(PORT, HOST, SECURED));
+        all.addAll(TLS.all());
+        all.add(NO_METRICS);
+        return all;
+    }
+
+    /** The values that the aliases give to their counterparts. */
+    static Map<Option<?>, Object> resolve(Settings settings) {
+        Map<Option<?>, Object> implied = new LinkedHashMap<>();
+        HttpOptions management = Options.MANAGEMENT;
+        if (settings.get(SECURED)) {
+            implied.put(management.tlsPort(), settings.find(PORT).orElse(new Address("", 15_672)));
+            settings.find(HOST).ifPresent(host -> implied.put(management.tlsHost(), host));
+            for (int i = 0; i < TLS.all().size(); i++) {
+                Option<?> counterpart = management.tls().all().get(i);
+                settings.find(TLS.all().get(i)).ifPresent(value -> implied.put(counterpart, value));
+            }
+        } else {
+            settings.find(PORT).ifPresent(port -> implied.put(management.port(), port));
+            settings.find(HOST).ifPresent(host -> implied.put(management.host(), host));
+        }
+        if (settings.isSet(NO_METRICS)) {
+            implied.put(Options.PROMETHEUS.port(), Address.NONE);
+        }
+        return implied;
+    }
+}

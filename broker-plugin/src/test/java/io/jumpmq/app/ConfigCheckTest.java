@@ -1,0 +1,94 @@
+package io.jumpmq.app;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.cli.Console;
+import io.jumpmq.cli.JumpMqCommand;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code jumpmq config check}. */
+class ConfigCheckTest {
+    @TempDir
+    Path folder;
+
+    private CommandLineRun check(String text) throws IOException {
+        String all = text + "\njumpmq.data_dir = HERE/data\nlog.dir = HERE/log\n";
+        Path file = Files.writeString(folder.resolve("jumpmq.conf"), all.replace("HERE", folder.toString()));
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        StringWriter err = new StringWriter();
+        Console console = new Console(InputStream.nullInputStream(), out, new PrintWriter(err, true), false, false);
+        int code = JumpMqCommand.run(console, List.of(new ConfigCommand(console)), "config", "check", file.toString());
+        return new CommandLineRun(code, out.toString(UTF_8), err.toString());
+    }
+
+    @Test
+    void aValidConfigurationIsCheckedWithoutOpeningAPortOrWritingAFile() throws IOException {
+        Files.writeString(
+                folder.resolve("definitions.json"),
+                "{\"queues\": [{\"name\": \"events\", \"vhost\": \"/\", \"type\": \"stream\"}]}");
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            CommandLineRun run = check("listeners.tcp.default = 127.0.0.1:" + taken.getLocalPort()
+                    + "\ncluster.secret_file = HERE/secret\nload_definitions = HERE/definitions.json\nmqtt.vhost = /");
+            assertThat(run.code()).as(run.toString()).isZero();
+            assertThat(run.out())
+                    .contains("MQTT clients are not served", "warning: Not imported: queue 'events'")
+                    .endsWith("is valid: 0 errors, 2 warnings\n");
+        }
+        assertThat(folder.toFile().list()).containsExactlyInAnyOrder("jumpmq.conf", "definitions.json");
+    }
+
+    @Test
+    void allProblemsAreReportedAtOnce() throws IOException {
+        Files.writeString(folder.resolve("data"), "a file");
+        Files.writeString(folder.resolve("definitions.json"), "{\"queues\": [{\"name\": \"q\", \"vhost\": \"none\"}]}");
+        CommandLineRun run = check("""
+            heartbeet = 5
+            auth_backends.1 = ldap
+            listeners.ssl.default = 5671
+            management.tcp.port = 15692
+            cluster.join = 127.0.0.1:25673
+            cluster.secret_file = HERE/secret
+            load_definitions = HERE/definitions.json
+            """);
+        assertThat(run.code()).isEqualTo(2);
+        assertThat(run.out())
+                .contains(
+                        "conf:1: there is no setting heartbeet",
+                        "conf:2: auth_backends.1",
+                        "needs ssl_options.certfile",
+                        "two listeners are set to port 15692",
+                        folder.resolve("secret").toString(),
+                        "data is not a directory",
+                        "queues[0] ('q')")
+                .endsWith("is not valid: 7 errors, 1 warning\n");
+    }
+
+    @Test
+    void aMissingSecretDoesNotHideTheNextClusterProblem() throws IOException {
+        assertThat(check("cluster.join = 127.0.0.1:none").out()).contains("--cluster-secret-file", "must be HOST:PORT");
+    }
+
+    @Test
+    void eachUnreadableFileOfADefinitionsDirectoryIsNamed() throws IOException {
+        Path directory = Files.createDirectory(folder.resolve("definitions"));
+        Files.writeString(directory.resolve(".gitkeep"), "");
+        Files.writeString(directory.resolve("a.json"), "");
+        Files.writeString(directory.resolve("b.json"), "{,}");
+        assertThat(check("load_definitions = HERE/definitions").out())
+                .contains("a.json: invalid definitions: the file is empty", "b.json: invalid definitions: invalid JSON")
+                .contains("2 errors");
+    }
+}
