@@ -512,7 +512,6 @@ public final class Broker implements CatalogObserver {
     /** Queues are dealt out to the loops in turn. */
     @Override
     public QueuePort queueDeclared(QueueRecord queue) {
-        events.count(NodeCounters.Event.QUEUE_CREATED);
         return open(queue, queue.site());
     }
 

@@ -1,5 +1,6 @@
 package io.jumpmq.store;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.QueueEntry;
 import java.util.LinkedHashMap;
@@ -20,16 +21,18 @@ final class DeferredMessages {
     /**
      * A message that waits for room.
      *
-     * @param entry null: nobody wants it any more; its publisher is told when those before it are durable
+     * @param message null: nobody wants it any more; its publisher is told when those before it are durable
      * @param footprint its message's when it came, in bytes: by now it may say more
      * @param fate see {@link Fate}
      */
     record Deferred(
-            QueueLog log, long position, @Nullable QueueEntry entry, int footprint, boolean persistent, int fate) {
+            QueueLog log, long position, @Nullable Message message, long expiresAtMillis, int footprint, boolean persistent, int fate) {
         Stored stored() {
-            QueueEntry wanted = Objects.requireNonNull(entry);
-            return new Stored(
-                    position, wanted.message(), wanted.expiresAtMillis(), Fate.count(fate), Fate.reason(fate));
+            return new Stored(position, Objects.requireNonNull(message), expiresAtMillis, Fate.count(fate), Fate.reason(fate));
+        }
+
+        private Deferred with(@Nullable Message newMessage, int newFate) {
+            return new Deferred(log, position, newMessage, expiresAtMillis, footprint, persistent, newFate);
         }
     }
 
@@ -38,9 +41,9 @@ final class DeferredMessages {
     }
 
     /** Returns the message's footprint. */
-    int add(QueueLog log, QueueEntry entry, boolean persistent) {
-        int footprint = entry.message().footprint();
-        put(new Deferred(log, entry.position(), entry, footprint, persistent, 0));
+    int add(QueueLog log, long position, Message message, long expiresAtMillis, boolean persistent) {
+        int footprint = message.footprint();
+        put(new Deferred(log, position, message, expiresAtMillis, footprint, persistent, 0));
         return footprint;
     }
 
@@ -61,7 +64,7 @@ final class DeferredMessages {
     NavigableMap<Long, Deferred> of(QueueLog log, long from) {
         NavigableMap<Long, Deferred> found = new TreeMap<>();
         waiting.forEach((place, deferred) -> {
-            if (place.log == log && place.position >= from && deferred.entry != null) {
+            if (place.log == log && place.position >= from && deferred.message != null) {
                 found.put(place.position, deferred);
             }
         });
@@ -70,10 +73,12 @@ final class DeferredMessages {
 
     /** A message came back to its queue, or died. */
     void returned(QueueLog log, long position, int fate) {
-        waiting.computeIfPresent(
-                new Place(log, position),
-                (place, deferred) ->
-                        new Deferred(log, position, deferred.entry, deferred.footprint, deferred.persistent, fate));
+        waiting.computeIfPresent(new Place(log, position), (place, deferred) -> deferred.with(deferred.message, fate));
+    }
+
+    /** Replaces a waiting message by its copy with a new header. */
+    void annotated(QueueLog log, long position, Message message) {
+        waiting.computeIfPresent(new Place(log, position), (place, deferred) -> deferred.with(message, deferred.fate));
     }
 
     /**
@@ -106,11 +111,11 @@ final class DeferredMessages {
 
     private long cancel(Place place) {
         Deferred deferred = waiting.get(place);
-        if (deferred == null || deferred.entry == null) {
+        if (deferred == null || deferred.message == null) {
             return 0;
         }
         if (deferred.persistent) {
-            put(new Deferred(place.log, place.position, null, 0, true, 0)); // Its publisher waits.
+            put(new Deferred(place.log, place.position, null, 0, 0, true, 0)); // Its publisher waits.
         } else {
             waiting.remove(place);
         }

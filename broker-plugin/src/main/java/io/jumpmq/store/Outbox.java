@@ -25,12 +25,14 @@ final class Outbox {
     }
 
     void append(QueueLog log, QueueEntry entry, boolean persistent) {
-        open().add(persistent ? Work.APPEND_PERSISTENT : Work.APPEND, log, entry, entry.position(), 0);
+        byte kind = persistent ? Work.APPEND_PERSISTENT : Work.APPEND;
+        open().add(kind, log, entry.message(), entry.position(), entry.expiresAtMillis());
     }
 
     void annotated(QueueLog log, QueueEntry entry, boolean persistent) {
         byte kind = persistent ? Work.ANNOTATED_PERSISTENT : Work.ANNOTATED;
-        open().add(kind, log, entry, entry.position(), Fate.of(entry.deliveryCount(), null));
+        Work.Annotated annotated = new Work.Annotated(entry.message(), entry.expiresAtMillis());
+        open().add(kind, log, annotated, entry.position(), Fate.of(entry.deliveryCount(), null));
     }
 
     void add(byte kind, QueueLog log, long one, long two) {

@@ -1,10 +1,11 @@
 package io.jumpmq.store;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.QueueEntry;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** A batch of what one loop wants of the log, in order. Handed over as a whole. */
+/** A batch of what one loop wants of the log, in order. Handed to the writer thread as a whole, so it holds only immutable values. */
 final class Work {
     static final byte APPEND = 1;
     static final byte APPEND_PERSISTENT = 2;
@@ -18,6 +19,9 @@ final class Work {
 
     /** Messages to be read back. */
     record Load(long from, int maxMessages, int maxBytes, int ticket) {}
+
+    /** A stored message with a new header. */
+    record Annotated(Message message, long expiresAtMillis) {}
 
     byte[] kinds;
     QueueLog[] logs;
@@ -59,8 +63,10 @@ final class Work {
         second[size] = two;
         size++;
         isAwaited |= thing != null;
-        if (thing instanceof QueueEntry entry) {
-            bytes += entry.message().footprint();
+        if (thing instanceof Message message) {
+            bytes += message.footprint();
+        } else if (thing instanceof Annotated annotated) {
+            bytes += annotated.message.footprint();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.jumpmq.store;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.LogListener.Loaded;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.QueueEntry;
@@ -79,12 +80,12 @@ final class WriteRound {
     void resumeDeferred(long maxBytes) throws IOException {
         while (!deferred.isEmpty() && bytes < maxBytes) {
             Deferred first = deferred.first();
-            QueueEntry entry = first.entry();
-            if (entry != null) {
-                if (!segments.hasRoom(entry.message())) {
+            Message message = first.message();
+            if (message != null) {
+                if (!segments.hasRoom(message)) {
                     return;
                 }
-                append(first.log(), entry, first.persistent(), first.fate());
+                append(first.log(), first.position(), message, first.expiresAtMillis(), first.persistent(), first.fate());
                 bytes += first.footprint();
             } else {
                 durableTo(first.log(), first.position());
@@ -99,12 +100,12 @@ final class WriteRound {
             QueueLog log = work.logs[i];
             switch (work.kinds[i]) {
                 case Work.APPEND, Work.APPEND_PERSISTENT -> {
-                    QueueEntry entry = (QueueEntry) Objects.requireNonNull(work.things[i]);
+                    Message message = (Message) Objects.requireNonNull(work.things[i]);
                     boolean persistent = work.kinds[i] == Work.APPEND_PERSISTENT;
-                    if (deferred.isEmpty() && segments.hasRoom(entry.message())) {
-                        append(log, entry, persistent, 0);
+                    if (deferred.isEmpty() && segments.hasRoom(message)) {
+                        append(log, work.first[i], message, work.second[i], persistent, 0);
                     } else {
-                        deferredBytes += deferred.add(log, entry, persistent);
+                        deferredBytes += deferred.add(log, work.first[i], message, work.second[i], persistent);
                     }
                 }
                 case Work.DELETE -> delete(log, work.first[i], work.first[i]);
@@ -115,13 +116,14 @@ final class WriteRound {
                     segments.deleteQueue(log.queue);
                 }
                 case Work.ANNOTATED, Work.ANNOTATED_PERSISTENT -> {
-                    QueueEntry entry = (QueueEntry) Objects.requireNonNull(work.things[i]);
+                    Work.Annotated annotated = (Work.Annotated) Objects.requireNonNull(work.things[i]);
+                    deferred.annotated(log, work.first[i], annotated.message());
                     boolean persistent = work.kinds[i] == Work.ANNOTATED_PERSISTENT;
                     segments.annotated(
                             log.queue,
-                            entry.position(),
-                            entry.message(),
-                            entry.expiresAtMillis(),
+                            work.first[i],
+                            annotated.message(),
+                            annotated.expiresAtMillis(),
                             (int) work.second[i],
                             persistent);
                 }
@@ -135,11 +137,12 @@ final class WriteRound {
         bytes += work.bytes - deferredBytes;
     }
 
-    private void append(QueueLog log, QueueEntry entry, boolean persistent, int fate) throws IOException {
-        segments.append(log.queue, entry.position(), entry.message(), entry.expiresAtMillis(), fate, persistent);
-        counters.appended(persistent, entry.message().body().length);
+    private void append(QueueLog log, long position, Message message, long expiresAtMillis, boolean persistent, int fate)
+            throws IOException {
+        segments.append(log.queue, position, message, expiresAtMillis, fate, persistent);
+        counters.appended(persistent, message.body().length);
         if (persistent) {
-            durableTo(log, entry.position());
+            durableTo(log, position);
         }
     }
 
