@@ -145,6 +145,7 @@ public final class JumpMq implements AutoCloseable {
         Cors cors = Cors.NONE;
         String nodeName = NodeName.withHost("jumpmq");
         String defaultQueueType = "";
+        boolean writesBehind = true;
         final List<byte[]> definitions = new ArrayList<>();
 
         @Nullable ClusterSettings cluster;
@@ -302,6 +303,12 @@ public final class JumpMq implements AutoCloseable {
         /** What durable queues are that do not say it, in virtual hosts made from now on: {@code classic} or {@code quorum}. */
         public Builder defaultQueueType(String type) {
             defaultQueueType = type;
+            return this;
+        }
+
+        /** Whether a persistent message may wait a moment for its acknowledgement before it is written; true by default. */
+        public Builder writeBehind(boolean enabled) {
+            writesBehind = enabled;
             return this;
         }
 

@@ -45,6 +45,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -220,6 +221,9 @@ final class RunningBroker implements AutoCloseable {
                 cluster == null ? QueuePlacement.HERE : cluster.placement());
         whole.set(broker);
         broker.suspendExpiry();
+        if (!settings.writesBehind) {
+            broker.disableWriteBehind();
+        }
         broker.traceIn(formats(settings).get(0));
         broker.awaitAll(settings.cluster != null && settings.cluster.awaitsAll());
         broker.spreadQueues(settings.cluster != null && settings.cluster.spreadsQueues());
@@ -422,12 +426,14 @@ final class RunningBroker implements AutoCloseable {
         @Override
         public void pause(String reason) {
             LOG.info("Clients are sent away: {}", reason);
+            node.broker().interruptClients(true);
             server.pause(reason + ": try another one");
         }
 
         @Override
         public void resume() {
             LOG.info("This node serves clients");
+            node.broker().interruptClients(false);
             server.resume();
         }
 
@@ -504,9 +510,10 @@ final class RunningBroker implements AutoCloseable {
     /** Says goodbye to all clients and stops. */
     @Override
     public void close() {
-        alarms.close();
         node.broker().suspendExpiry();
+        node.broker().interruptClients(true);
         stop("The connections", server::close);
+        awaitDeferredSettlements();
         if (!loops.settle(STOP_HOPS, STOP_MILLIS)) {
             LOG.warn("The broker is too busy to wait until all that clients have sent is done");
         }
@@ -515,6 +522,7 @@ final class RunningBroker implements AutoCloseable {
         }
         Map<Long, Long> seen = store == null ? Map.of() : seen();
         loops.close();
+        alarms.close();
         if (store != null) {
             try {
                 store.close(seen);
@@ -523,6 +531,15 @@ final class RunningBroker implements AutoCloseable {
             }
         }
         plugins.close();
+    }
+
+    /** Acknowledgements wait for the disk to flush earlier publishes. Without them, their messages would be delivered again. */
+    private void awaitDeferredSettlements() {
+        for (long waited = 0;
+                waited < STOP_MILLIS && node.broker().deferredSettlements().sum() > 0;
+                waited++) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
     }
 
     /** What does not stop in order must not keep the store from it: what was acknowledged would come back. */

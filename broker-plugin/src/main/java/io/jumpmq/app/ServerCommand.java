@@ -307,6 +307,7 @@ final class ServerCommand implements Callable<Integer> {
                 .onStoreFailure(ServerCommand::onStoreFailure)
                 .onFatal(ServerCommand::giveUp);
         settings.find(Options.THREADS).ifPresent(builder::threads);
+        builder.writeBehind(settings.get(Options.STORE_WRITE_BEHIND));
         builder.port(-1);
         new ListenerSettings(settings, host).wanted().forEach(builder::listen);
         settings.find(Options.CLUSTER_NAME).ifPresent(builder::clusterName);

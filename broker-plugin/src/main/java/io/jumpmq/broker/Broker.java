@@ -17,6 +17,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.MessageQueue;
@@ -24,6 +25,7 @@ import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.WriteBehind;
 import io.jumpmq.metrics.ChannelCounters;
+import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.metrics.SocketCounters;
 import io.jumpmq.metrics.StoreFigures;
@@ -40,6 +42,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +71,7 @@ public final class Broker implements CatalogObserver {
 
     private volatile long newestQueue;
     private volatile boolean isExpirySuspended;
+    private volatile ConsumerExit consumerExit = ConsumerExit.LEFT;
 
     private final Tally vhostConnections = new Tally();
     private final Tally userConnections = new Tally();
@@ -76,6 +80,8 @@ public final class Broker implements CatalogObserver {
     private final List<BrokerListener> listeners = new CopyOnWriteArrayList<>();
     private final ReplyAddresses replies;
     private final NodeCounters events = new NodeCounters();
+    private final DropCounters drops;
+    private final LongAdder deferredSettlements = new LongAdder();
     private final List<ChannelCounters> counters;
     private final List<SocketCounters> sockets;
     private final List<DeathCounters> deaths;
@@ -112,7 +118,8 @@ public final class Broker implements CatalogObserver {
         this.store = store;
         this.types = types;
         this.placement = placement;
-        this.replies = new ReplyAddresses(incarnation.node(), new OtherNodes());
+        this.drops = placement.drops();
+        this.replies = new ReplyAddresses(incarnation.node(), new OtherNodes(), drops);
         this.catalog = new CatalogActor(catalogLoop, incarnation, types, this, log);
         this.counters =
                 this.loops.stream().map(loop -> ChannelCounters.ofLoop()).toList();
@@ -241,6 +248,11 @@ public final class Broker implements CatalogObserver {
         return throttles.get(loop.index());
     }
 
+    /** Has every persistent message written at once, without waiting for a quick acknowledgement. Before clients connect. */
+    public void disableWriteBehind() {
+        writeBehinds.forEach(WriteBehind::disable);
+    }
+
     WriteBehind writeBehind(Loop loop) {
         return writeBehinds.get(loop.index());
     }
@@ -248,6 +260,16 @@ public final class Broker implements CatalogObserver {
     /** What comes and goes. */
     public NodeCounters events() {
         return events;
+    }
+
+    /** The messages that this node has dropped. */
+    public DropCounters drops() {
+        return drops;
+    }
+
+    /** How many acknowledgements of this node's clients wait for earlier publishes. */
+    public LongAdder deferredSettlements() {
+        return deferredSettlements;
     }
 
     /** The loop that changes the catalog, and does nothing else. */
@@ -431,6 +453,21 @@ public final class Broker implements CatalogObserver {
         localQueues.values().forEach(LocalQueue::renewLease);
     }
 
+    /** Sets whether this node is closing its client connections, for a shutdown, a drain or a pause. Any thread. */
+    public void interruptClients(boolean interrupts) {
+        consumerExit = interrupts ? ConsumerExit.INTERRUPTED : ConsumerExit.LEFT;
+    }
+
+    /** Why the consumers of a channel leave that closes now. Any thread. */
+    public ConsumerExit consumerExit() {
+        return consumerExit;
+    }
+
+    /** Whether this node is cut off from its cluster, so that bindings may exist which it does not know. Any thread. */
+    public boolean mayBeOutdated() {
+        return catalog.isCutOff();
+    }
+
     boolean isExpirySuspended() {
         return isExpirySuspended;
     }
@@ -512,6 +549,7 @@ public final class Broker implements CatalogObserver {
     /** Queues are dealt out to the loops in turn. */
     @Override
     public QueuePort queueDeclared(QueueRecord queue) {
+        listeners.forEach(listener -> listener.queueDeclared(queue));
         return open(queue, queue.site());
     }
 
@@ -597,11 +635,5 @@ public final class Broker implements CatalogObserver {
     @Override
     public void userDeleted(String user) {
         listeners.forEach(listener -> listener.userDeleted(user));
-    }
-
-    /** @param then told on {@code from} whether it is gone */
-    void deleteUnused(Loop from, QueueRecord queue, Receiver<Boolean> then) {
-        Command delete = new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
-        submit(from, delete, "", false, outcome -> then.receive(outcome.failure() == null));
     }
 }

@@ -68,6 +68,11 @@ final class CatalogActor implements CatalogLog.Machine {
         spreadsQueues = spread;
     }
 
+    /** See {@link CatalogLog#isCutOff}. */
+    boolean isCutOff() {
+        return log.isCutOff();
+    }
+
     Loop loop() {
         return loop;
     }

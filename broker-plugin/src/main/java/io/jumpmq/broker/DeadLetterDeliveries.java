@@ -14,7 +14,10 @@ import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.QueueStat;
+import io.jumpmq.metrics.DropReason;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -31,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 final class DeadLetterDeliveries {
     /** Told what became of a dead letter. */
     interface Sender {
-        /** Whether all queues have it, of which there are some. */
-        void answered(QueueEntry entry, boolean safe);
+        /** Why a target queue does not have it; null: all have it, and there is at least one. */
+        void answered(QueueEntry entry, @Nullable DropReason failure);
     }
 
     private static final long WINDOW_BYTES = 4 << 20;
@@ -71,31 +74,47 @@ final class DeadLetterDeliveries {
     /** Sends a dead letter to the queues behind an exchange that do not have it yet. */
     void send(QueueEntry entry, DeadLetter letter, String exchangeName) {
         Set<QueuePort> takers = taken.computeIfAbsent(entry, unused -> new HashSet<>());
-        VirtualHost vhost = catalog.vhost(source.vhost());
-        ExchangeRecord exchange = vhost == null ? null : vhost.exchange(exchangeName);
-        if (vhost == null || exchange == null) {
-            sender.answered(entry, !takers.isEmpty());
-            return;
-        }
-        Publisher publisher = new Publisher(catalog, vhost, home);
-        QueuePort[] missing = Arrays.stream(publisher.routeOrDrop(exchange, letter.message()))
+        QueuePort[] missing = Arrays.stream(route(letter, exchangeName))
                 .filter(target -> !letter.closesCycle(target.name()) && !takers.contains(target))
                 .toArray(QueuePort[]::new);
         if (missing.length == 0) {
-            sender.answered(entry, !takers.isEmpty());
+            sender.answered(entry, takers.isEmpty() ? DropReason.DEAD_LETTER_UNROUTABLE : null);
             return;
         }
+        Set<PublishOutcome> outcomes = EnumSet.noneOf(PublishOutcome.class);
         int[] open = {missing.length};
         for (QueuePort target : missing) {
             sendTo(target, letter.message(), (settled, outcome) -> {
+                outcomes.add(outcome);
                 if (outcome == PublishOutcome.ACCEPTED) {
                     takers.add(target);
                 }
-                if (--open[0] == 0) {
-                    sender.answered(entry, takers.containsAll(Arrays.asList(missing)));
+                if (--open[0] > 0) {
+                    return;
+                }
+                if (outcomes.contains(PublishOutcome.DELETED)) {
+                    send(entry, letter, exchangeName); // The catalog has changed since it was routed.
+                } else {
+                    sender.answered(entry, failure(Collections.max(outcomes)));
                 }
             });
         }
+    }
+
+    private QueuePort[] route(DeadLetter letter, String exchangeName) {
+        VirtualHost vhost = catalog.vhost(source.vhost());
+        ExchangeRecord exchange = vhost == null ? null : vhost.exchange(exchangeName);
+        return vhost == null || exchange == null
+                ? new QueuePort[0]
+                : new Publisher(broker, vhost, home).routeOrDrop(exchange, letter.message());
+    }
+
+    private static @Nullable DropReason failure(PublishOutcome worst) {
+        return switch (worst) {
+            case ACCEPTED -> null;
+            case REFUSED -> DropReason.DEAD_LETTER_REFUSED;
+            case DELETED, UNREACHABLE, UNKNOWN -> DropReason.DEAD_LETTER_UNREACHABLE;
+        };
     }
 
     private void sendTo(QueuePort target, Message message, Publication.Settlement settlement) {

@@ -8,10 +8,10 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.metrics.DropReason;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -94,11 +94,13 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
                         key.getBytes(UTF_8),
                         MessageProperties.ofHeaders(FieldTable.of(headers)),
                         about.payload());
-        Publisher publisher = new Publisher(broker.catalog(), vhost, from);
-        publisher.send(
-                copy,
-                Arrays.stream(publisher.routeOrDrop(exchange, copy))
-                        .filter(queue -> broker.congestionAt(queue) == null)
-                        .toArray(QueuePort[]::new));
+        Publisher publisher = new Publisher(broker, vhost, from);
+        for (QueuePort queue : publisher.routeOrDrop(exchange, copy)) {
+            if (broker.congestionAt(queue) == null) {
+                queue.publish(from, copy);
+            } else {
+                broker.drops().count(DropReason.TRACE_OVERLOAD, queue, 1);
+            }
+        }
     }
 }

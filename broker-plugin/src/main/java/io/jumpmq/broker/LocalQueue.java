@@ -7,8 +7,11 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.ConsumeOutcome;
+import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.DeadLetter;
 import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.DeleteRequest;
+import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
 import io.jumpmq.broker.queue.LogListener;
@@ -29,6 +32,7 @@ import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.broker.queue.UnusedReason;
 import io.jumpmq.broker.queue.WriteBehindLog;
+import io.jumpmq.metrics.DropReason;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -61,9 +65,6 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     /** What could not be loaded for lack of room is tried again so much later. */
     private static final long LOAD_AGAIN_MILLIS = 20;
 
-    /** The catalog takes no deletion without a majority. */
-    private static final long DELETE_AGAIN_MILLIS = 5_000;
-
     /** Each life of a member gives positions of its own, 2³⁰ for a second of it: a queue's new home drops a message whose position it has had. */
     private static final int POSITION_BITS_OF_LIFE = 30;
 
@@ -73,6 +74,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     private final Loop home;
     private final WriteBehindLog log;
     private final MessageQueue core;
+    private final QueueDeletion deletion;
 
     /** When the earliest of the alarms that are set goes off. */
     private long alarmMillis = NEVER;
@@ -88,13 +90,13 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     private long throttleBytes;
 
     private boolean loadsLater;
-    private boolean deletesLater;
     private volatile boolean throttled;
 
     private final Receiver<Message> publish = this::onPublish;
     private final Receiver<Publication> publishTracked = this::onPublishTracked;
     private final Receiver<Delivery> acknowledge = this::onAcknowledge;
     private final Receiver<Runnable> run = this::onRun;
+    private final Receiver<Runnable> runNow = this::runNow;
     private final Receiver<Get> get = this::onGet;
     private final Receiver<Loaded> load = this::onLoaded;
 
@@ -108,8 +110,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     /** Fetches that wait for what is being loaded. */
     private final Deque<Get> gets = new ArrayDeque<>();
 
-    /** Tells whoever leaves that it is done: if the queue goes with its last consumer, when it is gone. */
-    private @Nullable Runnable whenDeleted;
+    /** Set by the core while its last consumer leaves, if it is an auto-delete queue. */
+    private boolean hasLostLastConsumer;
 
     /** The queue has another home, and all that is here goes there. */
     private @Nullable Departure departure;
@@ -123,6 +125,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         this.log = new WriteBehindLog(broker.store().open(id, home, this), broker.writeBehind(home));
         this.core = new MessageQueue(
                 queue.name(), queue.settings(), this, log, broker.catalogLoop().nowMillis()); // Whose turn it is.
+        this.deletion = new QueueDeletion(broker, queue, home, core);
         this.deliveries = new DeadLetterDeliveries(broker, queue, home, this::onDeadLetterAnswered);
         if (broker.isClustered()) {
             core.publishFrom(broker.incarnation().number() << POSITION_BITS_OF_LIFE);
@@ -185,7 +188,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
                 home.schedule(consumer::moved, SEND_AWAY_MILLIS);
                 return;
             }
-            ConsumeOutcome outcome = core.check(consumer.consumer());
+            ConsumeOutcome outcome = deletion.isOpen()
+                    ? core.check(consumer.consumer())
+                    : queue.isDeleted() ? ConsumeOutcome.QUEUE_DELETED : ConsumeOutcome.QUEUE_UNREACHABLE;
             consumer.subscribed(outcome); // Before the first delivery.
             if (outcome == ConsumeOutcome.ACCEPTED) {
                 core.add(consumer.consumer(), home.nowMillis());
@@ -231,7 +236,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     public void unsubscribe(Loop from, long consumer, Receiver<Long> ended) {
         from.send(home, run, () -> {
             LocalConsumer known = consumers.remove(consumer);
-            leave(() -> home.send(from, ended, consumer), () -> {
+            leave(ConsumerExit.LEFT, () -> home.send(from, ended, consumer), () -> {
                 if (known != null) {
                     core.remove(known.consumer(), home.nowMillis());
                 }
@@ -240,13 +245,13 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     /** Lets consumers leave, and tells that they have: when the queue is gone, if it goes with the last one. */
-    private void leave(Runnable tell, Runnable remove) {
-        whenDeleted = tell;
+    private void leave(ConsumerExit exit, Runnable tell, Runnable remove) {
+        hasLostLastConsumer = false;
         remove.run();
-        Runnable left = whenDeleted;
-        if (left != null) { // The queue stays.
-            whenDeleted = null;
-            left.run();
+        if (hasLostLastConsumer) {
+            deletion.lastConsumerGone(exit, tell);
+        } else {
+            tell.run();
         }
     }
 
@@ -273,12 +278,14 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
                 case REJECT -> core.reject(settled, now);
                 case REQUEUE -> core.requeue(settled, now);
                 case RELEASE -> core.release(settled, now);
+                case DEFER -> settled.forEach(delivery -> core.defer(delivery, now));
             }
         });
     }
 
     @Override
-    public void close(Loop from, List<Long> leaving, List<Delivery> unsettled, Receiver<Integer> closed) {
+    public void close(
+            Loop from, List<Long> leaving, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed) {
         from.send(home, run, () -> {
             List<QueueConsumer> known = leaving.stream()
                     .map(consumers::remove)
@@ -286,6 +293,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
                     .map(LocalConsumer::consumer)
                     .toList();
             leave(
+                    exit,
                     () -> home.send(from, closed, unsettled.size()),
                     () -> core.remove(known, unsettled, home.nowMillis()));
         });
@@ -305,7 +313,11 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
-        from.send(home, run, () -> home.send(from, answer, new QueueReply.Answered<>(core.purge())));
+        from.send(home, run, () -> {
+            int purged = core.purge();
+            broker.drops().count(DropReason.PURGED, queue, purged);
+            home.send(from, answer, new QueueReply.Answered<>(purged));
+        });
     }
 
     @Override
@@ -315,18 +327,26 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public void stat(Loop from, Receiver<QueueReply<QueueStat>> answer) {
-        from.send(
-                home,
-                run,
-                () -> home.send(
-                        from,
-                        answer,
-                        new QueueReply.Answered<>(new QueueStat(
-                                core.ready(),
-                                core.dead(),
-                                core.consumers(),
-                                core.headTimestamp(),
-                                core.nextPosition()))));
+        from.send(home, run, () -> {
+            QueueReply<QueueStat> reply =
+                    deletion.isOpen() ? new QueueReply.Answered<>(stat()) : new QueueReply.Unreachable<>();
+            home.send(from, answer, reply);
+        });
+    }
+
+    private QueueStat stat() {
+        return new QueueStat(core.ready(), core.dead(), core.consumers(), core.headTimestamp(), core.nextPosition());
+    }
+
+    @Override
+    public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
+        from.send(home, run, () -> {
+            if (deletion.isOpen() && departure == null) {
+                deletion.request(request, stat(), result -> home.send(from, answer, new QueueReply.Answered<>(result)));
+            } else {
+                home.send(from, answer, new QueueReply.Unreachable<>());
+            }
+        });
     }
 
     @Override
@@ -336,10 +356,18 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public void deleted(Loop from) {
-        from.send(home, run, () -> {
+        from.send(home, runNow, () -> {
+            if (queue.isDeleted()) {
+                broker.drops()
+                        .count(
+                                DropReason.QUEUE_DELETED,
+                                queue,
+                                (long) core.ready() + core.unacknowledged() + core.dead());
+            }
             departure = null;
             core.delete();
             consumers.clear();
+            deletion.deleted();
         });
     }
 
@@ -380,7 +408,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     private record Get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {}
 
     private void onGet(Get asked) {
-        if (departure != null) {
+        if (deletion.isProposed()) {
+            deletion.hold(() -> onGet(asked), 0);
+        } else if (departure != null) {
             answerEmpty(asked);
         } else if (!gets.isEmpty() || awaitsLoad(asked)) {
             gets.add(asked);
@@ -416,6 +446,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     private void onLoaded(Loaded loaded) {
+        if (!loaded.stops()) {
+            broker.drops().count(DropReason.DAMAGED, queue, loaded.unreadable().size());
+        }
         core.loaded(loaded, home.nowMillis());
         answerGets();
         settle();
@@ -428,12 +461,14 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     /** What became of a dead letter. In a turn of its own: the queue may be at work. */
-    private void onDeadLetterAnswered(QueueEntry entry, boolean safe) {
+    private void onDeadLetterAnswered(QueueEntry entry, @Nullable DropReason failure) {
         home.send(home, run, () -> {
             boolean atLeastOnce = core.settings().deadLettersAtLeastOnce();
-            if (atLeastOnce && !safe) {
+            if (atLeastOnce && failure != null) {
                 core.deadLetterFailed(entry, home.nowMillis());
                 return;
+            } else if (failure != null) {
+                broker.drops().count(failure, queue, 1);
             }
             deliveries.forget(entry);
             core.deadLettered(entry);
@@ -456,7 +491,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     /** The broker stops: {@link MessageQueue#noteSeen}. Any thread. */
     CompletableFuture<Long> noteSeen() {
         CompletableFuture<Long> seen = new CompletableFuture<>();
-        home.submit(run, () -> {
+        home.submit(runNow, () -> {
             log.stop();
             seen.complete(core.noteSeen());
         });
@@ -464,19 +499,29 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     private void onPublish(Message message) {
-        if (departure == null || !departure.isClosed()) {
+        if (acceptsMessages()) {
             core.publish(message, null, home.nowMillis());
+            settle();
+        } else if (deletion.isProposed()) {
+            deletion.hold(() -> onPublish(message), message.footprint());
+        } else {
+            broker.drops().count(queue.isDeleted() ? DropReason.QUEUE_DELETED : DropReason.UNREACHABLE, queue, 1);
         }
-        settle();
     }
 
     private void onPublishTracked(Publication publication) {
-        if (departure != null && departure.isClosed()) {
-            publication.answer(home, PublishOutcome.UNREACHABLE);
-            return;
+        if (acceptsMessages()) {
+            core.publish(publication.message(), new Ticket(publication, home), home.nowMillis());
+            settle();
+        } else if (deletion.isProposed()) {
+            deletion.hold(() -> onPublishTracked(publication), publication.footprint());
+        } else {
+            publication.answer(home, queue.isDeleted() ? PublishOutcome.DELETED : PublishOutcome.UNREACHABLE);
         }
-        core.publish(publication.message(), new Ticket(publication, home), home.nowMillis());
-        settle();
+    }
+
+    private boolean acceptsMessages() {
+        return deletion.isOpen() && (departure == null || !departure.isClosed());
     }
 
     private record Ticket(Publication publication, Loop home) implements PublishTicket {
@@ -497,11 +542,23 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     private void onAcknowledge(Delivery delivery) {
+        if (deletion.isProposed()) {
+            deletion.hold(() -> onAcknowledge(delivery), 0);
+            return;
+        }
         core.acknowledge(delivery, home.nowMillis());
         settle();
     }
 
     private void onRun(Runnable work) {
+        if (deletion.isProposed()) {
+            deletion.hold(() -> onRun(work), 0);
+        } else {
+            runNow(work);
+        }
+    }
+
+    private void runNow(Runnable work) {
         work.run();
         settle();
     }
@@ -619,40 +676,22 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     @Override
+    public void dropped(DeathReason reason) {
+        broker.drops().count(reason.dropReason(), queue, 1);
+    }
+
+    @Override
     public void deadLetter(QueueEntry entry, DeathReason reason) {
         String exchange = String.valueOf(core.settings().deadLetterExchange());
-        DeadLetter letter = DeadLetter.of(
-                entry.message(),
-                reason,
-                queue.name(),
-                exchange,
-                core.settings().deadLetterRoutingKey(),
-                home.wallMillis());
+        DeadLetter letter = DeadLetter.of(entry, reason, queue.name(), core.settings(), home.wallMillis());
         deliveries.send(entry, letter, exchange);
     }
 
     @Override
     public void unused(UnusedReason reason) {
-        if (reason == UnusedReason.EXPIRED && broker.isExpirySuspended()) {
-            return;
-        }
-        Runnable tell = whenDeleted;
-        whenDeleted = null;
-        broker.deleteUnused(home, queue, isDeleted -> {
-            if (tell != null) {
-                tell.run();
-            }
-            if (!isDeleted && !deletesLater) {
-                deletesLater = true;
-                home.schedule(() -> onRun(() -> deleteIfStillUnused(reason)), DELETE_AGAIN_MILLIS);
-            }
-        });
-    }
-
-    private void deleteIfStillUnused(UnusedReason reason) {
-        deletesLater = false;
-        if (core.isUnused(reason)) {
-            unused(reason);
+        switch (reason) {
+            case LAST_CONSUMER_GONE -> hasLostLastConsumer = true;
+            case EXPIRED -> deletion.expired();
         }
     }
 

@@ -8,6 +8,9 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.DeleteRequest;
+import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
 import io.jumpmq.broker.queue.HomeCongestion;
@@ -22,6 +25,7 @@ import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.Transfer;
+import io.jumpmq.metrics.DropReason;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +64,8 @@ final class MovedQueue implements QueuePort {
         this.ports = Map.of(queue.id(), declared);
         this.places = new Places(declared, null, false);
         this.waiting = broker.loops().stream()
-                .map(loop -> new WaitingPublishes(loop, this::target))
+                .map(loop -> new WaitingPublishes(
+                        loop, this::target, () -> broker.drops().count(DropReason.UNREACHABLE, queue, 1)))
                 .toList();
     }
 
@@ -229,8 +234,9 @@ final class MovedQueue implements QueuePort {
     }
 
     @Override
-    public void close(Loop from, List<Long> consumers, List<Delivery> unsettled, Receiver<Integer> closed) {
-        home().close(from, consumers, unsettled, closed);
+    public void close(
+            Loop from, List<Long> consumers, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed) {
+        home().close(from, consumers, unsettled, exit, closed);
     }
 
     @Override
@@ -285,6 +291,11 @@ final class MovedQueue implements QueuePort {
                                     ? new Answered<>(here.value().and(ready))
                                     : home));
         });
+    }
+
+    @Override
+    public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
+        home().delete(from, request, answer);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
 import io.jumpmq.broker.queue.Publication;
@@ -107,7 +108,7 @@ public final class OperatorChannel {
     }
 
     private Publisher publisher(VirtualHost vhost) {
-        return new Publisher(broker.catalog(), vhost, home);
+        return new Publisher(broker, vhost, home);
     }
 
     /** Publishes a message; false: there is no queue for it, and nothing will be settled. */
@@ -123,7 +124,7 @@ public final class OperatorChannel {
         if (vhost.isTraced()) {
             firehose(vhost, user).published(message, Publisher.names(queues));
         }
-        if (!Publisher.count(counters, exchange, queues, false)) {
+        if (!publisher.count(counters, exchange, queues, false)) {
             return false;
         }
         publisher.send(message, queues, 0, 0, settlement);
@@ -301,6 +302,13 @@ public final class OperatorChannel {
                     }
                 }));
         return done;
+    }
+
+    /** Deletes a queue: {@link QueueDeleter}. Completed with how many messages were ready in it. */
+    public CompletableFuture<Integer> delete(QueueRecord queue, DeleteRequest request) {
+        CompletableFuture<QueueDeleter.Reply> done = new CompletableFuture<>();
+        onHome(done, () -> QueueDeleter.delete(broker, home, queue, request, done::complete));
+        return done.thenApply(QueueDeleter.Reply::orThrow);
     }
 
     /** How queues stand, by their ids; those are left out that cannot be reached. */

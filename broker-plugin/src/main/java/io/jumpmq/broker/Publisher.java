@@ -6,10 +6,14 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.Publication;
+import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.metrics.ChannelCounters;
+import io.jumpmq.metrics.DropCounters;
+import io.jumpmq.metrics.DropReason;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +21,15 @@ import org.jspecify.annotations.Nullable;
  * publishes has one: channels of all protocols, operators, queues for their dead letters. Belongs to one loop.
  */
 public final class Publisher {
+    /** Follows a publisher's messages until their queues have answered. */
+    public interface Watcher {
+        /** Called for each message. Returns what is to receive its outcome; null: this one is not followed. */
+        Publication.@Nullable Settlement watch();
+    }
+
     private final Catalog catalog;
+    private final DropCounters drops;
+    private final Watcher watcher;
     private final VirtualHost vhost;
     private final Loop loop;
     private final VirtualHost.Routing routing = new VirtualHost.Routing();
@@ -29,8 +41,15 @@ public final class Publisher {
     private QueuePort[] lastQueues = {};
 
     /** One that publishes from a loop. */
-    public Publisher(Catalog catalog, VirtualHost vhost, Loop loop) {
-        this.catalog = catalog;
+    public Publisher(Broker broker, VirtualHost vhost, Loop loop) {
+        this(broker, vhost, loop, () -> null);
+    }
+
+    /** One whose messages are followed. */
+    public Publisher(Broker broker, VirtualHost vhost, Loop loop, Watcher watcher) {
+        this.catalog = broker.catalog();
+        this.drops = broker.drops();
+        this.watcher = watcher;
         this.vhost = vhost;
         this.loop = loop;
     }
@@ -72,11 +91,11 @@ public final class Publisher {
     }
 
     /** Counts where a message goes. Returns whether there is anywhere. */
-    public static boolean count(
-            ChannelCounters counters, ExchangeRecord exchange, QueuePort[] queues, boolean mandatory) {
+    public boolean count(ChannelCounters counters, ExchangeRecord exchange, QueuePort[] queues, boolean mandatory) {
         exchange.counters().routed(queues.length);
         if (queues.length == 0) {
             counters.unroutable(mandatory);
+            drops.count(DropReason.UNROUTABLE, exchange, mandatory ? 0 : 1);
             return false;
         }
         counters.routed();
@@ -90,8 +109,29 @@ public final class Publisher {
 
     /** Hands a message over, and wants no answer. */
     public void send(Message message, QueuePort[] queues) {
+        Publication.Settlement watched = watcher.watch();
+        if (watched != null) {
+            send(message, 0, 0, new InFlight(queues, this::countIfDropped, watched));
+            return;
+        }
         for (QueuePort queue : queues) {
             queue.publish(loop, message);
+        }
+    }
+
+    /** Counts a message as dropped if a queue did not take it, for a publisher that will not learn of that. */
+    public void countIfDropped(Publication publication, PublishOutcome outcome) {
+        DropReason reason = switch (outcome) {
+            case ACCEPTED -> null;
+            case DELETED -> DropReason.QUEUE_DELETED;
+            case REFUSED -> DropReason.MAXLEN;
+            case UNREACHABLE -> DropReason.UNREACHABLE;
+            case UNKNOWN -> DropReason.LINK_LOST;
+        };
+        if (reason != null) {
+            Message message = publication.message();
+            ExchangeRecord exchange = vhost.exchange(message.exchange());
+            drops.count(reason, exchange == null ? "a deleted exchange" : exchange, 1);
         }
     }
 
@@ -108,10 +148,51 @@ public final class Publisher {
             long sequenceNumber,
             int unconfirmed,
             Publication.Settlement settlement) {
+        Publication.Settlement watched = watcher.watch();
+        // Write-behind would wait for a consumer's acknowledgement, which may be waiting for this message.
+        send(message, sequenceNumber, watched == null ? unconfirmed : 0, new InFlight(queues, settlement, watched));
+    }
+
+    private void send(Message message, long sequenceNumber, int unconfirmed, InFlight inFlight) {
         Publication publication =
-                new Publication(message, sequenceNumber, unconfirmed, queues.length, loop, settlement);
-        for (QueuePort queue : queues) {
+                new Publication(message, sequenceNumber, unconfirmed, inFlight.queues.length, loop, inFlight);
+        for (QueuePort queue : inFlight.queues) {
             queue.publish(loop, publication);
+        }
+    }
+
+    /** A message whose queues have not all answered. */
+    private final class InFlight implements Publication.Settlement {
+        private final QueuePort[] queues;
+        private final Publication.Settlement settlement;
+        private final Publication.@Nullable Settlement watched;
+
+        InFlight(QueuePort[] queues, Publication.Settlement settlement, Publication.@Nullable Settlement watched) {
+            this.queues = queues;
+            this.settlement = settlement;
+            this.watched = watched;
+        }
+
+        /**
+         * A deleted queue is no failure if the message is in every queue that the current catalog routes it to, as when one subscriber
+         * of a fanout leaves. Otherwise the publisher has to send it again: sent on from here, it could arrive behind later messages of
+         * its key.
+         */
+        @Override
+        public void settled(Publication publication, PublishOutcome worst) {
+            boolean isComplete = worst == PublishOutcome.DELETED
+                    && publication.isInSomeQueue()
+                    && coversRoute(publication.message());
+            PublishOutcome outcome = isComplete ? PublishOutcome.ACCEPTED : worst;
+            settlement.settled(publication, outcome);
+            if (watched != null) {
+                watched.settled(publication, outcome);
+            }
+        }
+
+        private boolean coversRoute(Message message) {
+            ExchangeRecord exchange = vhost.exchange(message.exchange());
+            return exchange == null || Set.copyOf(List.of(queues)).containsAll(List.of(routeOrDrop(exchange, message)));
         }
     }
 }

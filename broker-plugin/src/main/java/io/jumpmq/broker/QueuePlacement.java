@@ -8,6 +8,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.metrics.DropCounters;
 import java.util.Set;
 import java.util.function.Supplier;
 
@@ -23,6 +24,11 @@ public interface QueuePlacement {
      * @param here has it run here; not to be called where that is elsewhere
      */
     QueuePort place(QueueRecord queue, QueueSite site, Supplier<QueuePort> here);
+
+    /** Where its broker and it count dropped messages. Asked once. */
+    default DropCounters drops() {
+        return new DropCounters();
+    }
 
     /** The nodes from which queues that run here are reached now. Any thread. */
     default Set<NodeId> visitors() {

@@ -7,6 +7,8 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.metrics.ChannelCounters;
+import io.jumpmq.metrics.DropCounters;
+import io.jumpmq.metrics.DropReason;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,8 +42,10 @@ public final class ReplyAddresses {
     private final Map<String, Requester> requesters = new ConcurrentHashMap<>();
     private final NodeId self;
     private final Elsewhere elsewhere;
+    private final DropCounters drops;
 
-    ReplyAddresses(NodeId self, Elsewhere elsewhere) {
+    ReplyAddresses(NodeId self, Elsewhere elsewhere, DropCounters drops) {
+        this.drops = drops;
         this.self = self;
         this.elsewhere = elsewhere;
     }
@@ -101,6 +105,8 @@ public final class ReplyAddresses {
             NodeId node = memberOf(message.routingKeyText());
             if (node != null) {
                 elsewhere.deliver(from, node, message);
+            } else {
+                drops.count(DropReason.REPLY_UNDELIVERABLE, PSEUDO_QUEUE, 1);
             }
         }
     }

@@ -25,12 +25,14 @@ final class WaitingPublishes {
 
     private final Loop loop;
     private final Supplier<@Nullable QueuePort> target;
+    private final Runnable countDrop;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private boolean isGivenUp;
     private volatile boolean isHolding;
 
     /** @param target where it goes; null: it has to wait */
-    WaitingPublishes(Loop loop, Supplier<@Nullable QueuePort> target) {
+    WaitingPublishes(Loop loop, Supplier<@Nullable QueuePort> target, Runnable countDrop) {
+        this.countDrop = countDrop;
         this.loop = loop;
         this.target = target;
     }
@@ -96,6 +98,8 @@ final class WaitingPublishes {
     private void refuse(Waiting next) {
         if (next.publication != null) {
             next.publication.answer(loop, PublishOutcome.UNREACHABLE);
+        } else {
+            countDrop.run();
         }
     }
 }

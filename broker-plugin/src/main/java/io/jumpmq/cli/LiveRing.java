@@ -121,7 +121,7 @@ final class LiveRing {
 
     /** Deletes a queue unless it has messages. */
     void deleteIfEmpty(String queue) {
-        client.delete(ManagementClient.path("queues", vhost, queue) + "?if-empty=true");
+        client.delete(ManagementClient.path("queues", vhost, queue) + "?if-empty=true&if-drained=true");
     }
 
     private JsonNode get(String path) {

@@ -72,7 +72,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private boolean handing;
     private boolean stopped;
     private long leaderSeenMillis;
-    private boolean wasWithoutLeader;
+    private volatile boolean wasWithoutLeader;
     private long digestMillis;
     private long toldDigest;
 
@@ -280,6 +280,11 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
             return whyWithoutLeader();
         }
         return requests.isFull() ? "too many changes wait to be agreed on" : null;
+    }
+
+    @Override
+    public boolean isCutOff() {
+        return wasWithoutLeader;
     }
 
     /** For longer than an election takes. */

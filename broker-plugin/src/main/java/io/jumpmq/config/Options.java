@@ -199,6 +199,12 @@ public final class Options {
             200,
             "How often is flushed with jumpmq.store.sync = interval, in milliseconds.");
 
+    public static final Option<Boolean> STORE_WRITE_BEHIND = new Option<>(
+            "jumpmq.store.write_behind",
+            Kind.truth(),
+            true,
+            "true: a persistent message may wait up to 45 ms for its consumer's acknowledgement, which saves writing it; it"
+                    + " is confirmed once it is acknowledged or on disk. false: every persistent message is written at once.");
     public static final Option<String> STORE_ON_DAMAGE = new Option<>(
             "jumpmq.store.on_damage",
             Kind.choice("quarantine", "stop"),
@@ -356,6 +362,7 @@ public final class Options {
                             STORE_SYNC,
                             STORE_INTERVAL,
                             STORE_SEGMENT,
+                            STORE_WRITE_BEHIND,
                             STORE_ON_DAMAGE),
                     ClusterOptions.all(),
                     MANAGEMENT.all(),

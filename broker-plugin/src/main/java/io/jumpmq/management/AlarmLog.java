@@ -10,9 +10,11 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells the log when publishers have to wait for want of memory or disk, and when no longer. */
+/** Logs what the cores only count: the start and end of memory and disk alarms, and dropped messages. */
 public final class AlarmLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.alarm");
+
+    private static final Logger DROPS = LoggerFactory.getLogger("jumpmq.drops");
 
     /** Alarms may come and go within milliseconds: the log has better things to tell than each of these. */
     private static final long LOOK_MILLIS = 500;
@@ -20,6 +22,7 @@ public final class AlarmLog implements AutoCloseable {
     private static final double MEGABYTE = 1 << 20;
 
     private final Node node;
+    private final DropLog drops;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "jumpmq-alarms");
         thread.setDaemon(true);
@@ -33,10 +36,13 @@ public final class AlarmLog implements AutoCloseable {
     @SuppressWarnings("FutureReturnValueIgnored") // It ends with the timer.
     public AlarmLog(Node node) {
         this.node = node;
+        this.drops = new DropLog(
+                node.broker().drops(), (level, line) -> DROPS.atLevel(level).log(line));
         timer.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    private void look() {
+    private synchronized void look() {
+        drops.report(node.clock().nowMillis());
         Set<Congestion> alarms = node.broker().alarms();
         tell(alarms, Congestion.MEMORY, "are taken by messages", "vm_memory_high_watermark");
         tell(alarms, Congestion.DISK, "are free at " + node.dataDirectory(), "disk_free_limit");
@@ -63,7 +69,8 @@ public final class AlarmLog implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         timer.shutdownNow();
+        drops.flush();
     }
 }

@@ -5,6 +5,8 @@ import io.jumpmq.broker.DeathCounters.Strategy;
 import io.jumpmq.broker.queue.DeathReason;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DeliveryCounters;
+import io.jumpmq.metrics.DropCounters;
+import io.jumpmq.metrics.DropReason;
 import java.util.function.ToLongFunction;
 
 /** What has become of messages, by protocol and type of queue: what RabbitMQ calls global counters. */
@@ -63,6 +65,18 @@ final class MessageMetrics {
             global(families, quorum, "get_empty", "Fetches from empty queues", DeliveryCounters::getEmpty);
         }
         deaths(families);
+    }
+
+    /** JumpMQ's own family: every message that the node dropped, by reason. */
+    static void addDrops(MetricFamilies own, DropCounters drops) {
+        for (DropReason reason : DropReason.values()) {
+            own.counter(
+                    "messages_dropped",
+                    "Messages that the broker discarded",
+                    drops.total(reason),
+                    "reason",
+                    reason.label());
+        }
     }
 
     /** As RabbitMQ, with what was dropped because there was no dead-letter exchange: the strategy is disabled then. */

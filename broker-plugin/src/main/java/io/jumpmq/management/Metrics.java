@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import io.jumpmq.metrics.DropCounters;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ final class Metrics {
     private final RingMetrics rings;
     private final StoreMetrics store;
     private final ClusterMetrics cluster;
+    private final DropCounters drops;
     private final boolean stores;
 
     Metrics(Node node, Statistics statistics) {
@@ -34,6 +36,7 @@ final class Metrics {
         this.rings = new RingMetrics(node);
         this.store = new StoreMetrics(node.broker());
         this.cluster = new ClusterMetrics(node);
+        this.drops = node.broker().drops();
         this.stores = node.dataDirectory() != null;
     }
 
@@ -77,6 +80,7 @@ final class Metrics {
         rings.addTo(own);
         node.addOwnTo(own);
         cluster.addTo(own);
+        MessageMetrics.addDrops(own, drops);
         if (stores) {
             store.addOwnTo(own);
         }

@@ -3,6 +3,7 @@ package io.jumpmq.management;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.jumpmq.broker.Congestion;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.metrics.DropReason;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.plugin.ExchangeType;
 import java.io.IOException;
@@ -101,7 +102,8 @@ final class OverviewResources {
             if (part.document() != null
                     && !part.from().member().id().equals(node.cluster().self())) {
                 Map<String, @Nullable Object> other = Listing.map(part.document());
-                for (String counted : List.of("message_stats", "churn_rates", "queue_totals", "object_totals")) {
+                for (String counted :
+                        List.of("message_stats", "churn_rates", "queue_totals", "object_totals", "message_drops")) {
                     whole.put(counted, Sums.of(whole.get(counted), other.get(counted)));
                 }
                 for (String list : List.of("listeners", "contexts")) {
@@ -116,6 +118,12 @@ final class OverviewResources {
         Map<String, @Nullable Object> objects = new LinkedHashMap<>(Listing.map(whole.get("object_totals")));
         objects.putAll(inCatalog(call)); // Which all nodes have.
         whole.put("object_totals", objects);
+        whole.put(
+                "unanswered_nodes",
+                parts.stream()
+                        .filter(part -> part.document() == null)
+                        .map(part -> part.from().member().name())
+                        .toList());
         return Listing.of(call, whole);
     }
 
@@ -141,11 +149,21 @@ final class OverviewResources {
         map.put("object_totals", objects(call));
         map.put("statistics_db_event_queue", 0);
         map.put("node", node.name());
+        map.put("unanswered_nodes", List.of());
         if (call.isMonitor()) {
+            map.put("message_drops", drops());
             map.put("listeners", listeners());
             map.put("contexts", contexts());
         }
         return Listing.of(call, map);
+    }
+
+    private Map<String, Long> drops() {
+        Map<String, Long> totals = new LinkedHashMap<>();
+        for (DropReason reason : DropReason.values()) {
+            totals.put(reason.label(), node.broker().drops().total(reason));
+        }
+        return totals;
     }
 
     /** As many as the user may see. */

@@ -10,8 +10,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.QueueStat;
-import io.jumpmq.broker.queue.QueueUnreachableException;
+import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.value.AmqpException;
@@ -138,16 +137,13 @@ final class QueueResources {
     private Answer delete(Call call) {
         VirtualHost vhost = call.vhost();
         QueueRecord queue = queue(call, vhost, Operation.CONFIGURE);
-        QueueStat stat = Call.await(channel.stat(List.of(queue))).get(queue.id());
-        if (stat == null) {
-            throw new QueueUnreachableException(queue);
-        } else if (call.asks("if-empty")) {
-            queue.requireEmpty(stat);
-        }
-        if (call.asks("if-unused") && stat.consumers() > 0) {
-            throw HttpError.badRequest(queue + " in use");
-        }
-        call.carryOut(new Command.DeleteQueue(vhost.name(), queue.name(), queue.id()));
+        DeleteRequest request = new DeleteRequest(
+                call.asks("if-unused"),
+                call.asks("if-empty"),
+                call.asks("if-drained"),
+                call.user().name());
+        Call.await(channel.delete(queue, request));
+        call.awaitAllIfAsked();
         return Answer.done();
     }
 

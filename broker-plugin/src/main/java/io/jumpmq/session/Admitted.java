@@ -2,7 +2,10 @@ package io.jumpmq.session;
 
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.Firehose;
+import io.jumpmq.broker.Publisher;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.User;
 
 /** A connection whose user is known and in a virtual host, as far as that is the same in all protocols. */
@@ -10,11 +13,14 @@ public abstract class Admitted implements Stage {
     private final PacedConnection<?> connection;
     private final Admission admission;
     private final PublisherFlow flow;
+    private final AckBarrier ackBarrier;
 
     protected Admitted(PacedConnection<?> connection, Admission admission) {
         this.connection = connection;
         this.admission = admission;
         this.flow = new PublisherFlow(connection.context(), connection.memory(), this::onAlarm);
+        this.ackBarrier = new AckBarrier(
+                connection.context().loop(), connection.context().broker().deferredSettlements());
     }
 
     /** Told why when an alarm begins that has it wait, and nothing when that ends. Not all protocols have a word for it. */
@@ -45,6 +51,20 @@ public abstract class Admitted implements Stage {
 
     public final PublisherFlow flow() {
         return flow;
+    }
+
+    public final AckBarrier ackBarrier() {
+        return ackBarrier;
+    }
+
+    /** A publisher for one of its channels or links. */
+    public final Publisher newPublisher() {
+        return new Publisher(context().broker(), vhost(), context().loop(), ackBarrier);
+    }
+
+    /** Counts a delivery with automatic acknowledgement that could not be written to the client. */
+    public final void countUndelivered(QueueRecord queue) {
+        context().broker().drops().count(DropReason.CONSUMER_GONE, queue, 1);
     }
 
     protected final Admission admission() {

@@ -17,8 +17,16 @@ import java.util.Map;
 public final class Returns {
     private final Map<Settlement, Map<QueuePort, List<Delivery>>> all = new EnumMap<>(Settlement.class);
 
-    /** One more. */
-    public void add(QueuePort queue, Settlement how, Delivery delivery) {
+    /** Sends an acknowledgement at once, and collects any other settlement. */
+    public void settle(Loop from, QueuePort queue, Settlement how, Delivery delivery) {
+        if (how == Settlement.ACK) {
+            queue.settle(from, how, delivery);
+        } else {
+            add(queue, how, delivery);
+        }
+    }
+
+    void add(QueuePort queue, Settlement how, Delivery delivery) {
         all.computeIfAbsent(how, unused -> new LinkedHashMap<>())
                 .computeIfAbsent(queue, unused -> new ArrayList<>())
                 .add(delivery);

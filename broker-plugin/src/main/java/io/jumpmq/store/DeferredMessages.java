@@ -2,7 +2,6 @@ package io.jumpmq.store;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.QueueEntry;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,9 +25,16 @@ final class DeferredMessages {
      * @param fate see {@link Fate}
      */
     record Deferred(
-            QueueLog log, long position, @Nullable Message message, long expiresAtMillis, int footprint, boolean persistent, int fate) {
+            QueueLog log,
+            long position,
+            @Nullable Message message,
+            long expiresAtMillis,
+            int footprint,
+            boolean persistent,
+            int fate) {
         Stored stored() {
-            return new Stored(position, Objects.requireNonNull(message), expiresAtMillis, Fate.count(fate), Fate.reason(fate));
+            return new Stored(
+                    position, Objects.requireNonNull(message), expiresAtMillis, Fate.count(fate), Fate.reason(fate));
         }
 
         private Deferred with(@Nullable Message newMessage, int newFate) {

@@ -1,7 +1,6 @@
 package io.jumpmq.store;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.QueueEntry;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,6 @@ package io.jumpmq.store;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.LogListener.Loaded;
 import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.store.DeferredMessages.Deferred;
 import io.jumpmq.store.MessageSegments.Commit;
@@ -85,7 +84,13 @@ final class WriteRound {
                 if (!segments.hasRoom(message)) {
                     return;
                 }
-                append(first.log(), first.position(), message, first.expiresAtMillis(), first.persistent(), first.fate());
+                append(
+                        first.log(),
+                        first.position(),
+                        message,
+                        first.expiresAtMillis(),
+                        first.persistent(),
+                        first.fate());
                 bytes += first.footprint();
             } else {
                 durableTo(first.log(), first.position());
@@ -137,7 +142,8 @@ final class WriteRound {
         bytes += work.bytes - deferredBytes;
     }
 
-    private void append(QueueLog log, long position, Message message, long expiresAtMillis, boolean persistent, int fate)
+    private void append(
+            QueueLog log, long position, Message message, long expiresAtMillis, boolean persistent, int fate)
             throws IOException {
         segments.append(log.queue, position, message, expiresAtMillis, fate, persistent);
         counters.appended(persistent, message.body().length);

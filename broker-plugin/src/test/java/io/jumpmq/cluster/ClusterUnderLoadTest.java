@@ -246,7 +246,7 @@ class ClusterUnderLoadTest {
     private static String queueOf(String key, ClusteredNode node) {
         VirtualHost vhost = node.broker().vhost();
         Publisher publisher = new Publisher(
-                node.broker().broker().catalog(), vhost, node.broker().loops().get(0));
+                node.broker().broker(), vhost, node.broker().loops().get(0));
         Message message = new Message(
                 "ring", key.getBytes(UTF_8), BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
         return Publisher.names(publisher.route(vhost.requireExchange("ring"), message))

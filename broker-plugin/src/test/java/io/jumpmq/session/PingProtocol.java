@@ -83,7 +83,7 @@ public final class PingProtocol implements Protocol {
                     queue.getBytes(US_ASCII),
                     PingFormat.ofClients(context.name()),
                     PingFormat.body(text.getBytes(US_ASCII)));
-            Publisher publisher = new Publisher(context.broker().catalog(), vhost, context.loop());
+            Publisher publisher = new Publisher(context.broker(), vhost, context.loop());
             QueuePort[] queues = publisher.route(vhost.requireExchange(VirtualHost.DEFAULT_EXCHANGE), message);
             publisher.send(message, queues);
             return queues.length;

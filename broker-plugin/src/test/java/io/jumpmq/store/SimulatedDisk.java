@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A disk in memory. Of what was written and not flushed, a {@linkplain #crash crash} keeps any part: each sector of each
  * write, or not. It can be made to fail at the n-th call that changes something, or at the n-th call of a kind.
  */
-final class SimulatedDisk implements Disk {
+public final class SimulatedDisk implements Disk {
     private static final int SECTOR = 512;
 
     /** The kinds of calls. */
@@ -126,7 +126,7 @@ final class SimulatedDisk implements Disk {
     }
 
     /** The disk as a killed process leaves it: all that was written is there. */
-    synchronized SimulatedDisk kill() {
+    public synchronized SimulatedDisk kill() {
         SimulatedDisk after = new SimulatedDisk();
         files.forEach((name, content) -> after.files.put(name, new Content(content.now.copy())));
         return after;

@@ -23,7 +23,7 @@ import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** A store on simulated disks. What its threads do are steps of a simulation, so that the power may go after any. */
-final class SimulatedStore implements NodeStorage {
+public final class SimulatedStore implements NodeStorage {
     static final long SEGMENT = 64 << 10;
 
     private static final int LOOPS = 3;
@@ -87,7 +87,8 @@ final class SimulatedStore implements NodeStorage {
     }
 
     /** Opens what is on these disks. */
-    SimulatedStore(Simulation simulation, SimulatedDisk catalogDisk, SimulatedDisk messageDisk) throws IOException {
+    public SimulatedStore(Simulation simulation, SimulatedDisk catalogDisk, SimulatedDisk messageDisk)
+            throws IOException {
         this(simulation, catalogDisk, messageDisk, new SimulatedDisk());
     }
 
@@ -122,7 +123,7 @@ final class SimulatedStore implements NodeStorage {
                 simulation, new SimulatedStore(simulation, catalogDisk, messageDisk), shape(memoryBytes));
     }
 
-    static SimulatedNode.Shape shape(long memoryBytes) {
+    public static SimulatedNode.Shape shape(long memoryBytes) {
         return new SimulatedNode.Shape(LOOPS, memoryBytes, CONNECTION_BYTES);
     }
 

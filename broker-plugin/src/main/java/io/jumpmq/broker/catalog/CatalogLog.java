@@ -147,6 +147,11 @@ public interface CatalogLog {
         }
     }
 
+    /** Whether other nodes may be committing changes that do not reach this one. Any thread. */
+    default boolean isCutOff() {
+        return false;
+    }
+
     /** Says whose order it keeps, before anything is proposed. */
     void attach(Machine machine);
 

@@ -4,7 +4,6 @@ import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueSettings;
-import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -74,20 +73,6 @@ public final class QueueRecord implements Destination {
     public @Nullable QueueMove move() {
         Change.QueuePlaced where = placed;
         return where == null ? null : where.move();
-    }
-
-    /**
-     * For a deletion that is to lose nothing.
-     *
-     * @throws AmqpException PRECONDITION_FAILED when it has messages, or may have some on their way
-     */
-    public void requireEmpty(QueueStat stat) {
-        if (stat.ready() + stat.dead() > 0) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, this + " not empty");
-        } else if (move() != null) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED, this + " is moving, and may not be empty: wait until that is over");
-        }
     }
 
     void attach(@Nullable QueuePort newPort) {

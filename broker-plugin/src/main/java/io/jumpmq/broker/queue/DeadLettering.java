@@ -84,6 +84,7 @@ final class DeadLettering {
             storage.release(entry);
             output.deadLetter(entry, reason);
         } else {
+            output.dropped(reason);
             storage.forget(entry);
         }
     }

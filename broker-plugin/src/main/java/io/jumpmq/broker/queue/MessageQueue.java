@@ -91,13 +91,15 @@ public final class MessageQueue {
     // Messages in.
 
     /**
-     * Takes a message, or refuses it if the queue is full and its rule is to refuse.
+     * Takes a message, or refuses it if the queue is deleted, or full and its rule is to refuse.
      *
      * @param ticket told which, and when; null if the publisher does not want to know
      */
     public void publish(Message message, @Nullable PublishTicket ticket, long nowMillis) {
         if (deleted) {
-            PublishTicket.accept(ticket); // It was routed here before the queue went, and has gone with it.
+            if (ticket != null) {
+                ticket.refused();
+            }
             return;
         }
         long position = Math.max(nextPosition, firstNewPosition);
@@ -188,6 +190,15 @@ public final class MessageQueue {
             counters.acknowledged++;
             consumers.resume(release(entry));
             storage.forget(entry);
+            deliverReady(nowMillis);
+        }
+    }
+
+    /** Frees the consumer's prefetch slot of a delivered message, which stays unacknowledged: {@link Settlement#DEFER}. */
+    public void defer(Delivery delivery, long nowMillis) {
+        QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
+        if (entry != null) {
+            consumers.resume(release(entry));
             deliverReady(nowMillis);
         }
     }
@@ -656,6 +667,8 @@ public final class MessageQueue {
         counters.refused++;
         if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX) {
             die(entry, DeathReason.MAXLEN);
+        } else if (ticket == null) {
+            output.dropped(DeathReason.MAXLEN);
         }
         if (ticket != null) {
             ticket.refused();

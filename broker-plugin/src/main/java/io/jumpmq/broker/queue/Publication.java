@@ -17,6 +17,7 @@ public final class Publication implements Sized {
     }
 
     private static final Receiver<Publication> ACCEPTED = publication -> publication.answered(PublishOutcome.ACCEPTED);
+    private static final Receiver<Publication> DELETED = publication -> publication.answered(PublishOutcome.DELETED);
     private static final Receiver<Publication> REFUSED = publication -> publication.answered(PublishOutcome.REFUSED);
     private static final Receiver<Publication> UNREACHABLE =
             publication -> publication.answered(PublishOutcome.UNREACHABLE);
@@ -28,6 +29,7 @@ public final class Publication implements Sized {
     private final Loop publisherLoop;
     private final Settlement settlement;
     private int open;
+    private boolean isInSomeQueue;
     private PublishOutcome worst = PublishOutcome.ACCEPTED;
 
     /**
@@ -76,10 +78,16 @@ public final class Publication implements Sized {
         return unconfirmed;
     }
 
+    /** Whether at least one queue has accepted the message. */
+    public boolean isInSomeQueue() {
+        return isInSomeQueue;
+    }
+
     /** One queue answers, from this loop. Each does so once. */
     public void answer(Loop from, PublishOutcome outcome) {
         Receiver<Publication> answer = switch (outcome) {
             case ACCEPTED -> ACCEPTED;
+            case DELETED -> DELETED;
             case REFUSED -> REFUSED;
             case UNREACHABLE -> UNREACHABLE;
             case UNKNOWN -> UNKNOWN;
@@ -88,6 +96,7 @@ public final class Publication implements Sized {
     }
 
     private void answered(PublishOutcome outcome) {
+        isInSomeQueue |= outcome == PublishOutcome.ACCEPTED;
         if (outcome.compareTo(worst) > 0) {
             worst = outcome;
         }

@@ -4,6 +4,8 @@ package io.jumpmq.broker.queue;
 public enum PublishOutcome {
     /** It is stored if it has to be. */
     ACCEPTED,
+    /** A queue was deleted after the message was routed to it, and does not have the message. */
+    DELETED,
     /** A queue is full and refuses new messages. */
     REFUSED,
     /** A queue cannot be reached, and does not have the message. */

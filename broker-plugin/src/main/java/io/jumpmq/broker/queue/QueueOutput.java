@@ -17,6 +17,9 @@ public interface QueueOutput {
     /** A message has died, whatever becomes of it. For those who count. */
     default void died(DeathReason reason) {}
 
+    /** The queue has discarded a message without dead-lettering it or refusing it to its publisher. */
+    default void dropped(DeathReason reason) {}
+
     /**
      * Whether there is memory for more messages from the log, although consumers hold many already, or they are large. If not,
      * {@link MessageQueue#tick} is to be called when it may be asked again.

@@ -102,7 +102,7 @@ public interface QueuePort {
      *
      * @param closed told when that is done, and the queue is gone if it goes with its last consumer; or when nobody can tell. With how many came back
      */
-    void close(Loop from, List<Long> consumers, List<Delivery> unsettled, Receiver<Integer> closed);
+    void close(Loop from, List<Long> consumers, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed);
 
     /** Whether a consumer gets messages, and need not wait for another to leave. Any thread; a moment old. */
     boolean serves(long consumer);
@@ -132,6 +132,12 @@ public interface QueuePort {
     default QueueLag lag() {
         return QueueLag.NONE;
     }
+
+    /**
+     * Has the queue check the request's conditions and, if they hold, delete itself from the catalog. It accepts no message or consumer
+     * between the check and the deletion. This node's catalog may apply the deletion after the answer.
+     */
+    void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer);
 
     /** The catalog has other rules for it. */
     void settingsChanged(Loop from);

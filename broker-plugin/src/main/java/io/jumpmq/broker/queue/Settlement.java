@@ -9,5 +9,7 @@ public enum Settlement {
     /** It returns to its place, and is delivered again. */
     REQUEUE,
     /** As {@link #REQUEUE}, without having failed: it does not count towards a delivery limit. */
-    RELEASE
+    RELEASE,
+    /** Its consumer has finished with it and may receive another. The queue keeps it until one of the others follows. */
+    DEFER
 }

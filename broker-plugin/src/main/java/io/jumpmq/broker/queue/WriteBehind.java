@@ -29,6 +29,7 @@ public final class WriteBehind {
 
     private final Loop loop;
     private final List<WriteBehindLog> watched = new ArrayList<>();
+    private volatile long maxBytes = MAX_BYTES;
     private long heldBytes;
     private long diskNanos;
     private long writtenAt;
@@ -36,6 +37,11 @@ public final class WriteBehind {
     /** One that holds nothing back yet. */
     public WriteBehind(Loop loop) {
         this.loop = loop;
+    }
+
+    /** Nothing is held back from now on. Any thread. */
+    public void disable() {
+        maxBytes = 0;
     }
 
     long now() {
@@ -49,7 +55,7 @@ public final class WriteBehind {
 
     /** Whether so many bytes more may be held back; if so, they count until they are {@linkplain #release released}. */
     boolean reserve(int bytes, long now) {
-        boolean may = heldBytes + bytes <= MAX_BYTES && now - writtenAt < DISK_SAMPLE_NANOS;
+        boolean may = heldBytes + bytes <= maxBytes && now - writtenAt < DISK_SAMPLE_NANOS;
         if (may) {
             heldBytes += bytes;
         }

@@ -16,6 +16,8 @@ import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.Links;
+import io.jumpmq.metrics.DropCounters;
+import io.jumpmq.metrics.DropReason;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,6 +34,7 @@ public final class ClusterQueues implements QueuePlacement {
     private final List<Loop> loops;
     private final List<MessageFormat> formats;
     private final Links links;
+    private final DropCounters drops = new DropCounters();
 
     private final Map<NodeId, Home> homes = new ConcurrentHashMap<>();
 
@@ -77,6 +80,11 @@ public final class ClusterQueues implements QueuePlacement {
     }
 
     @Override
+    public DropCounters drops() {
+        return drops;
+    }
+
+    @Override
     public Set<NodeId> visitors() {
         return Set.copyOf(visitors.keySet());
     }
@@ -91,7 +99,9 @@ public final class ClusterQueues implements QueuePlacement {
             return remote;
         }
         boolean isOver = !queue.isRecoverable() && !site.node().equals(self);
-        return isOver ? new UnreachableQueue(queue.name()) : here.get();
+        return isOver
+                ? new UnreachableQueue(queue.name(), () -> drops.count(DropReason.QUEUE_DELETED, queue, 1))
+                : here.get();
     }
 
     @Override
@@ -101,7 +111,7 @@ public final class ClusterQueues implements QueuePlacement {
     }
 
     private Home home(NodeId node) {
-        return homes.computeIfAbsent(node, unused -> new Home(node, self, formats, links, loops));
+        return homes.computeIfAbsent(node, unused -> new Home(node, self, formats, links, loops, drops));
     }
 
     @Override
@@ -109,6 +119,8 @@ public final class ClusterQueues implements QueuePlacement {
         HomeLane lane = home(node).connected(from);
         if (lane != null) {
             lane.reply(reply);
+        } else {
+            drops.count(DropReason.REPLY_UNDELIVERABLE, home(node), 1);
         }
     }
 

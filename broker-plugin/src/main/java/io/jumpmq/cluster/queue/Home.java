@@ -10,6 +10,8 @@ import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.cluster.link.Links;
+import io.jumpmq.metrics.DropCounters;
+import io.jumpmq.metrics.DropReason;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -38,12 +40,20 @@ final class Home {
     /** How many links have as much on their way as they may. */
     private final AtomicInteger full = new AtomicInteger();
 
+    private final DropCounters drops;
     private final LongAdder dropped = new LongAdder();
 
     /** That of any link. */
     private volatile @Nullable HomeCongestion alarm;
 
-    Home(NodeId node, Incarnation self, List<MessageFormat> formats, Links links, List<Loop> loops) {
+    Home(
+            NodeId node,
+            Incarnation self,
+            List<MessageFormat> formats,
+            Links links,
+            List<Loop> loops,
+            DropCounters drops) {
+        this.drops = drops;
         this.node = node;
         this.self = self;
         this.formats = formats;
@@ -91,9 +101,10 @@ final class Home {
                 dropped.sum());
     }
 
-    /** A message could not be sent, and its publisher is not told. */
-    void countDropped() {
-        dropped.increment();
+    /** Counts messages that did not reach the node, and whose publishers wait for no answer. */
+    void countDropped(DropReason reason, Object place, long messages) {
+        dropped.add(messages);
+        drops.count(reason, place, messages);
     }
 
     /** Whether it has any queues. */
@@ -158,5 +169,10 @@ final class Home {
         if (queue != null) {
             queue.adopt(figures);
         }
+    }
+
+    @Override
+    public String toString() {
+        return "the link to node " + node;
     }
 }

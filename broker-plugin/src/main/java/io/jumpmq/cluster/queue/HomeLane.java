@@ -7,6 +7,9 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.ConsumeOutcome;
+import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.DeleteRequest;
+import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
@@ -18,6 +21,7 @@ import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
+import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
@@ -56,6 +60,7 @@ final class HomeLane implements LaneHandler {
     private final TagRuns acknowledged = new TagRuns();
     private boolean isOpen;
     private boolean isGivenUp;
+    private int homeVersion = 1;
 
     /** How many deliveries have come that are to be settled. */
     private long deliveries;
@@ -76,6 +81,11 @@ final class HomeLane implements LaneHandler {
 
     boolean isGivenUp() {
         return isGivenUp;
+    }
+
+    /** See {@link Numbers#PROTOCOL}. */
+    boolean speaksVersion2() {
+        return homeVersion >= 2;
     }
 
     // What is asked of queues there.
@@ -99,7 +109,7 @@ final class HomeLane implements LaneHandler {
     /** A direct reply; nobody hears what becomes of it. */
     void reply(Message message) {
         if (publishes.isOverrun()) {
-            home.countDropped(); // As for a client that does not read its replies.
+            home.countDropped(DropReason.REPLY_UNDELIVERABLE, home, 1);
             return;
         }
         publishes.write(begin(Order.REPLY, 0), message);
@@ -125,6 +135,13 @@ final class HomeLane implements LaneHandler {
         ByteBuf out = begin(Order.GET, queue);
         out.writeBoolean(noAck);
         questions.ask(out, answer, decoder);
+        outbox.end();
+    }
+
+    void delete(long queue, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
+        ByteBuf out = begin(Order.DELETE, queue);
+        DeletionCodec.write(out, request);
+        questions.ask(out, answer, DeletionCodec::readResult);
         outbox.end();
     }
 
@@ -204,6 +221,9 @@ final class HomeLane implements LaneHandler {
     }
 
     void settle(Settlement how, List<Delivery> settled) {
+        if (how == Settlement.DEFER && !speaksVersion2()) {
+            return; // The final settlement frees the prefetch slot.
+        }
         ByteBuf out = begin(Order.SETTLE, 0);
         Numbers.SETTLEMENTS.write(out, how);
         runsOf(settled).write(out);
@@ -224,8 +244,9 @@ final class HomeLane implements LaneHandler {
         }
     }
 
-    void close(long queue, List<Long> leaving, List<Delivery> unsettled, Receiver<Integer> closed) {
-        ByteBuf out = begin(Order.CLOSE, queue);
+    void close(long queue, List<Long> leaving, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed) {
+        ByteBuf out =
+                begin(exit == ConsumerExit.INTERRUPTED && speaksVersion2() ? Order.INTERRUPT : Order.CLOSE, queue);
         out.writeInt(leaving.size());
         leaving.forEach(out::writeLong);
         runsOf(unsettled).write(out);
@@ -307,10 +328,13 @@ final class HomeLane implements LaneHandler {
 
     @Override
     public boolean extended(int extension, ByteBuf content) {
-        if (extension != Numbers.RECEIVED) {
-            return false;
+        switch (extension) {
+            case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
+            case Numbers.HELLO -> homeVersion = content.readInt();
+            default -> {
+                return false;
+            }
         }
-        publishes.received(content.readLong(), content.readLong());
         return true;
     }
 

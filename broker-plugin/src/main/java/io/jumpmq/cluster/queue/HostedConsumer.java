@@ -61,8 +61,8 @@ final class HostedConsumer implements Subscriber {
         if (!hasLeft) {
             deliveries.write(outbox.begin(Report.DELIVERY, number), queue, delivery, noAck);
             outbox.end();
-        } else if (!noAck) {
-            deliveries.returnLate(queue, delivery);
+        } else {
+            deliveries.returnLate(queue, delivery, noAck);
         }
     }
 

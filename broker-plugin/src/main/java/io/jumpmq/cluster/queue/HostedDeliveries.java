@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
 import io.jumpmq.broker.queue.QueuePort;
@@ -12,6 +13,8 @@ import io.jumpmq.broker.queue.QueueReply.Answered;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.UnackedDeliveries;
+import io.jumpmq.metrics.DropCounters;
+import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
@@ -35,6 +38,7 @@ final class HostedDeliveries {
 
     private final Loop loop;
     private final Outbox outbox;
+    private final DropCounters drops;
     private final MessageWriter writer = new MessageWriter();
 
     /** By the numbers that they have on the other node. */
@@ -47,7 +51,8 @@ final class HostedDeliveries {
 
     private boolean isOver;
 
-    HostedDeliveries(Loop loop, Outbox outbox) {
+    HostedDeliveries(Loop loop, Outbox outbox, DropCounters drops) {
+        this.drops = drops;
         this.loop = loop;
         this.outbox = outbox;
     }
@@ -110,7 +115,7 @@ final class HostedDeliveries {
     }
 
     /** Some leave, and what the other node has not settled comes back, in one step. */
-    void close(QueuePort queue, ByteBuf in) {
+    void close(QueuePort queue, ConsumerExit exit, ByteBuf in) {
         Parting parting = new Parting();
         for (int left = in.readInt(); left > 0; left--) {
             HostedConsumer consumer = consumers.remove(in.readLong());
@@ -126,21 +131,26 @@ final class HostedDeliveries {
             }
         });
         long question = in.readLong();
-        queue.close(loop, parting.consumers, parting.deliveries, closed -> answerClosed(queue, question));
+        queue.close(loop, parting.consumers, parting.deliveries, exit, closed -> answerClosed(queue, question));
     }
 
     /** What had been on its way is back, too, when the queue answers once more. */
     private void answerClosed(QueuePort queue, long question) {
         if (late.remove(queue)) {
-            queue.close(loop, List.of(), List.of(), closed -> answerClosed(queue, question));
+            queue.close(loop, List.of(), List.of(), ConsumerExit.LEFT, closed -> answerClosed(queue, question));
         } else {
             outbox.answer(question);
         }
     }
 
-    void returnLate(QueuePort queue, Delivery delivery) {
-        queue.settle(loop, Settlement.REQUEUE, delivery);
-        late.add(queue);
+    /** A delivery arrives after its consumer has left. */
+    void returnLate(QueuePort queue, Delivery delivery, boolean noAck) {
+        if (noAck) {
+            drops.count(DropReason.CONSUMER_GONE, queue, 1);
+        } else {
+            queue.settle(loop, Settlement.REQUEUE, delivery);
+            late.add(queue);
+        }
     }
 
     // Deliveries.
@@ -153,10 +163,8 @@ final class HostedDeliveries {
 
     private void onFetched(QueuePort queue, boolean noAck, long question, QueueReply<Fetched> reply) {
         if (isOver) {
-            if (!noAck
-                    && reply instanceof Answered<Fetched> answered
-                    && answered.value().delivery() != null) {
-                queue.settle(loop, Settlement.REQUEUE, answered.value().delivery());
+            if (reply instanceof Answered<Fetched> answered && answered.value().delivery() != null) {
+                returnLate(queue, answered.value().delivery(), noAck);
             }
             return;
         }
@@ -202,6 +210,9 @@ final class HostedDeliveries {
         TagRuns.read(in, tag -> {
             Held delivery = held.take(tag);
             if (delivery != null) {
+                if (how == Settlement.DEFER) {
+                    held.putBack(tag, delivery);
+                }
                 returns.computeIfAbsent(delivery.queue, unused -> new ArrayList<>())
                         .add(delivery.delivery);
             }
@@ -232,6 +243,7 @@ final class HostedDeliveries {
                         .deliveries
                         .add(delivery.delivery));
         consumers.clear();
-        partings.forEach((queue, parting) -> queue.close(loop, parting.consumers, parting.deliveries, closed -> {}));
+        partings.forEach((queue, parting) ->
+                queue.close(loop, parting.consumers, parting.deliveries, ConsumerExit.INTERRUPTED, closed -> {}));
     }
 }

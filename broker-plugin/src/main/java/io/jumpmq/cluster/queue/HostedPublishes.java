@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.Transfer;
+import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.HashMap;
@@ -109,7 +110,9 @@ final class HostedPublishes implements ConfirmWindow.Output {
 
     /** Somebody here waits for it, or did. */
     void reply(ByteBuf in) {
-        broker.replies().deliverHere(loop, read(in));
+        if (!broker.replies().deliverHere(loop, read(in))) {
+            broker.drops().count(DropReason.REPLY_UNDELIVERABLE, "node " + node, 1);
+        }
         outbox.wake();
     }
 
@@ -148,7 +151,8 @@ final class HostedPublishes implements ConfirmWindow.Output {
 
     private void onSettled(Publication publication, PublishOutcome outcome) {
         long number = publication.sequenceNumber();
-        if (outcome == PublishOutcome.UNREACHABLE) {
+        if (outcome == PublishOutcome.UNREACHABLE
+                || outcome == PublishOutcome.DELETED) { // The sender's catalog tells which.
             unreachable.add(number);
         }
         window.settle(number, outcome == PublishOutcome.ACCEPTED);

@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.queue.ConsumeOutcome;
+import io.jumpmq.broker.queue.DeleteResult.Status;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber.Cancellation;
@@ -15,6 +16,12 @@ import java.util.List;
 record Numbers<E extends Enum<E>>(List<E> values) {
     /** An extension from the home, for operators only: up to which number publishes have arrived, and how many bytes. */
     static final int RECEIVED = 0;
+
+    /** An extension that the home sends first on each lane: its {@link #PROTOCOL} version. Version 1 does not send it. */
+    static final int HELLO = 1;
+
+    /** Version 2 adds {@link Order#INTERRUPT}, {@link Order#DELETE} and {@link Settlement#DEFER}. */
+    static final int PROTOCOL = 2;
 
     static final Numbers<Order> ORDERS = new Numbers<>(List.of(
             Order.PUBLISH,
@@ -33,7 +40,9 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.REPLY,
             Order.ANNOTATE,
             Order.IS_AWAITED,
-            Order.TAKE));
+            Order.TAKE,
+            Order.INTERRUPT,
+            Order.DELETE));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.HAVE,
@@ -49,8 +58,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Report.FIGURES,
             Report.THROTTLE));
 
-    static final Numbers<Settlement> SETTLEMENTS =
-            new Numbers<>(List.of(Settlement.ACK, Settlement.REJECT, Settlement.REQUEUE, Settlement.RELEASE));
+    static final Numbers<Settlement> SETTLEMENTS = new Numbers<>(
+            List.of(Settlement.ACK, Settlement.REJECT, Settlement.REQUEUE, Settlement.RELEASE, Settlement.DEFER));
 
     static final Numbers<PublishOutcome> PUBLISH_OUTCOMES =
             new Numbers<>(List.of(PublishOutcome.ACCEPTED, PublishOutcome.REFUSED, PublishOutcome.UNREACHABLE));
@@ -63,6 +72,9 @@ record Numbers<E extends Enum<E>>(List<E> values) {
 
     static final Numbers<Cancellation> CANCELLATIONS = new Numbers<>(
             List.of(Cancellation.QUEUE_DELETED, Cancellation.QUEUE_UNREACHABLE, Cancellation.QUEUE_MOVED));
+
+    static final Numbers<Status> DELETE_STATUSES = new Numbers<>(
+            List.of(Status.DELETED, Status.IN_USE, Status.NOT_EMPTY, Status.MOVING, Status.NO_QUORUM, Status.IN_DOUBT));
 
     void write(ByteBuf out, E value) {
         out.writeByte(values.indexOf(value));

@@ -20,5 +20,9 @@ enum Order {
     REPLY,
     /** Whether somebody waits for direct replies at an address. */
     IS_AWAITED,
-    FIGURES
+    FIGURES,
+    /** As {@link #CLOSE}, for consumers that their node has cut off. Since {@linkplain Numbers#PROTOCOL version} 2. */
+    INTERRUPT,
+    /** Since version 2. */
+    DELETE
 }

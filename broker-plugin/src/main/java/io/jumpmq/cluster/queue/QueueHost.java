@@ -3,9 +3,12 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
+import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.collection.LongObjectHashMap;
@@ -56,7 +59,7 @@ final class QueueHost implements LaneHandler {
         this.outbox = new Outbox(loop, this::endTurn);
         this.inbox = new Inbox(broker.incarnation());
         this.publishes = new HostedPublishes(broker, node, loop, outbox, formats);
-        this.deliveries = new HostedDeliveries(loop, outbox);
+        this.deliveries = new HostedDeliveries(loop, outbox, broker.drops());
     }
 
     private void endTurn() {
@@ -68,6 +71,7 @@ final class QueueHost implements LaneHandler {
     public void opened(Lane opened) {
         lane = opened;
         outbox.open(opened);
+        outbox.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
     }
 
     @Override
@@ -166,7 +170,13 @@ final class QueueHost implements LaneHandler {
             case REQUIRE_CREDIT -> deliveries.requireCredit(in);
             case WRITTEN -> deliveries.written(in);
             case UNSUBSCRIBE -> deliveries.unsubscribe(in);
-            case CLOSE -> deliveries.close(queue(id), in);
+            case CLOSE -> deliveries.close(queue(id), ConsumerExit.LEFT, in);
+            case INTERRUPT -> deliveries.close(queue(id), ConsumerExit.INTERRUPTED, in);
+            case DELETE -> {
+                DeleteRequest request = DeletionCodec.readRequest(in);
+                long question = in.readLong();
+                queue(id).delete(loop, request, reply -> outbox.answer(question, reply, DeletionCodec::write));
+            }
             case GET -> deliveries.get(queue(id), in);
             case PURGE -> {
                 long question = in.readLong();
@@ -191,7 +201,10 @@ final class QueueHost implements LaneHandler {
         if (known == null) {
             known = broker.localQueue(id);
             if (known == null) {
-                return new UnreachableQueue("queue " + id);
+                return new UnreachableQueue(
+                        "a deleted or moved queue",
+                        () -> broker.drops()
+                                .count(DropReason.QUEUE_DELETED, "a queue that another node still routed to", 1));
             }
             queues.put(id, known);
         }

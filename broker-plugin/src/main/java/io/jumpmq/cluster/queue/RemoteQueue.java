@@ -5,6 +5,9 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.DeleteRequest;
+import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
 import io.jumpmq.broker.queue.HomeCongestion;
@@ -18,6 +21,7 @@ import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.Transfer;
+import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,7 +45,8 @@ final class RemoteQueue implements QueuePort {
         this.record = record;
         this.id = id;
         this.home = home;
-        this.unreachable = new UnreachableQueue(record.name());
+        this.unreachable =
+                new UnreachableQueue(record.name(), () -> home.countDropped(DropReason.UNREACHABLE, record, 1));
     }
 
     long id() {
@@ -57,7 +62,7 @@ final class RemoteQueue implements QueuePort {
     public void publish(Loop from, Message message) {
         HomeLane lane = home.lane(from);
         if (lane == null) {
-            home.countDropped();
+            unreachable.publish(from, message);
         } else {
             lane.publish(this, message, null);
         }
@@ -173,12 +178,13 @@ final class RemoteQueue implements QueuePort {
     }
 
     @Override
-    public void close(Loop from, List<Long> consumers, List<Delivery> unsettled, Receiver<Integer> closed) {
+    public void close(
+            Loop from, List<Long> consumers, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed) {
         HomeLane lane = home.lane(from);
         if (lane == null) {
-            unreachable.close(from, consumers, unsettled, closed);
+            unreachable.close(from, consumers, unsettled, exit, closed);
         } else {
-            lane.close(id, consumers, unsettled, closed);
+            lane.close(id, consumers, unsettled, exit, closed);
         }
     }
 
@@ -230,6 +236,25 @@ final class RemoteQueue implements QueuePort {
         }
     }
 
+    /**
+     * A home of protocol version 1 cannot delete a queue by itself: the conditions are checked here, and the caller's command deletes
+     * it. The home's version is known once it has answered anything.
+     */
+    @Override
+    public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
+        stat(from, reply -> {
+            HomeLane lane = home.lane(from);
+            if (lane == null || !(reply instanceof QueueReply.Answered<QueueStat> stat)) {
+                unreachable.delete(from, request, answer);
+            } else if (lane.speaksVersion2()) {
+                lane.delete(id, request, answer);
+            } else {
+                answer.receive(new QueueReply.Answered<>(
+                        request.check(stat.value(), figures.unacknowledged(), record.move() != null)));
+            }
+        });
+    }
+
     /** As the home told last. */
     @Override
     public QueueFigures figures() {
@@ -266,6 +291,6 @@ final class RemoteQueue implements QueuePort {
 
     @Override
     public String toString() {
-        return "queue '" + name() + "' of node " + home.node();
+        return record.toString();
     }
 }

@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.broker.queue.UnackedDeliveries;
+import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -154,13 +155,10 @@ final class SentPublishes {
         }
     }
 
-    /**
-     * The home has no such queue any more, which this node may hear a little later. A message for a queue that was deleted is gone with it, as
-     * if it had come there before; one for a queue that has moved has not arrived.
-     */
+    /** The home no longer has the queue. This node's catalog may learn a little later whether it was deleted or has moved. */
     private void onQueueGone(Sent sent) {
         if (sent.queue.isDeleted()) {
-            sent.publication.answer(loop, PublishOutcome.ACCEPTED);
+            sent.publication.answer(loop, PublishOutcome.DELETED);
         } else if (sent.queue.isClosed() || loop.nowMillis() - sent.millis >= HEARD_MILLIS) {
             sent.publication.answer(loop, PublishOutcome.UNREACHABLE);
         } else {
@@ -174,7 +172,14 @@ final class SentPublishes {
             isFull = false;
             home.full(-1);
         }
-        open.takeUpTo(open.nextTag() - 1, (number, sent) -> sent.publication.answer(loop, outcome));
+        long[] unanswered = {open.nextTag() - 1 - receivedNumber};
+        open.takeUpTo(open.nextTag() - 1, (number, sent) -> {
+            unanswered[0] -= number > receivedNumber ? 1 : 0;
+            sent.publication.answer(loop, outcome);
+        });
+        receivedNumber = open.nextTag() - 1;
+        home.countDropped(
+                outcome == PublishOutcome.UNKNOWN ? DropReason.LINK_LOST : DropReason.UNREACHABLE, home, unanswered[0]);
     }
 
     /** What publishers wait to hear of, by queue. */

@@ -5,6 +5,9 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.ConsumeOutcome;
+import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.DeleteRequest;
+import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
 import io.jumpmq.broker.queue.Publication;
@@ -26,8 +29,11 @@ final class UnreachableQueue implements QueuePort {
             new QueueFigures(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, false, 0, null, new QueueCounters());
 
     private final String name;
+    private final Runnable countDrop;
 
-    UnreachableQueue(String name) {
+    /** @param countDrop called for each message whose publisher wants no answer */
+    UnreachableQueue(String name, Runnable countDrop) {
+        this.countDrop = countDrop;
         this.name = name;
     }
 
@@ -37,7 +43,9 @@ final class UnreachableQueue implements QueuePort {
     }
 
     @Override
-    public void publish(Loop from, Message message) {}
+    public void publish(Loop from, Message message) {
+        countDrop.run();
+    }
 
     @Override
     public void publish(Loop from, Publication publication) {
@@ -89,7 +97,8 @@ final class UnreachableQueue implements QueuePort {
     public void settle(Loop from, Settlement how, List<Delivery> deliveries) {}
 
     @Override
-    public void close(Loop from, List<Long> consumers, List<Delivery> unsettled, Receiver<Integer> closed) {
+    public void close(
+            Loop from, List<Long> consumers, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed) {
         from.send(from, closed, 0);
     }
 
@@ -105,6 +114,11 @@ final class UnreachableQueue implements QueuePort {
 
     @Override
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
+        from.send(from, answer, new QueueReply.Unreachable<>());
+    }
+
+    @Override
+    public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
         from.send(from, answer, new QueueReply.Unreachable<>());
     }
 

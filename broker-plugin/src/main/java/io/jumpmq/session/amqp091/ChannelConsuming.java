@@ -8,6 +8,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.ConsumeOutcome;
+import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueUnreachableException;
@@ -15,6 +16,7 @@ import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber.Cancellation;
 import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.metrics.ChannelCounters;
+import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.Countdown;
@@ -117,6 +119,9 @@ final class ChannelConsuming {
                 consumerPrefetch,
                 prefetch.isLimited(),
                 ConsumerPriority.of(consume.arguments(), queue));
+        if (!consume.noAck()) {
+            connection.ackBarrier().consumes(queue);
+        }
         Method answer = consume.nowait() ? null : new Method.BasicConsumeOk(tag);
         Receiver<ConsumeOutcome> outcomes =
                 connection.awaiting(channel.number(), outcome -> onOutcome(tag, queue, outcome, answer));
@@ -228,7 +233,7 @@ final class ChannelConsuming {
         if (consumers.remove(consumer.tag(), consumer)) {
             channel.send(new Method.BasicCancel(consumer.tag(), true));
         }
-        consumer.queue().close(loop, List.of(consumer.number()), deliveries, closed -> {});
+        consumer.queue().close(loop, List.of(consumer.number()), deliveries, ConsumerExit.LEFT, closed -> {});
         prefetch.gone(consumer);
     }
 
@@ -268,7 +273,9 @@ final class ChannelConsuming {
 
     void onDelivery(ChannelConsumer consumer, Delivery delivery) {
         if (!channel.isOpen() || !connection.isOpen() || consumer.isExpelled()) {
-            if (!consumer.noAck()) {
+            if (consumer.noAck()) {
+                connection.countUndelivered(consumer.queueRecord());
+            } else {
                 consumer.queue().settle(loop, Settlement.REQUEUE, delivery);
                 late.add(consumer.queue());
             }
@@ -342,11 +349,16 @@ final class ChannelConsuming {
 
     private void onReply(Message message) {
         DirectReplies.Consumer consumer = replies.consumer();
-        if (consumer == null || !channel.isOpen() || !connection.isOpen()) {
+        if (consumer == null
+                || !channel.isOpen()
+                || !connection.isOpen()
+                || !connection.mayDeliver(message.footprint())) {
+            connection
+                    .context()
+                    .broker()
+                    .drops()
+                    .count(DropReason.REPLY_UNDELIVERABLE, connection.context().name(), 1);
             return;
-        }
-        if (!connection.mayDeliver(message.footprint())) {
-            return; // Nobody else keeps it, and this client does not read.
         }
         Message ours = message.in(BasicFormat.INSTANCE);
         writer.deliver(
@@ -391,7 +403,9 @@ final class ChannelConsuming {
         });
         waiting.forEach(next -> {
             connection.keep(-next.heldBytes());
-            if (!next.consumer.noAck()) {
+            if (next.consumer.noAck()) {
+                connection.countUndelivered(next.consumer.queueRecord());
+            } else {
                 unsettled
                         .computeIfAbsent(next.consumer.queue(), unused -> new ArrayList<>())
                         .add(next.delivery);
@@ -410,9 +424,10 @@ final class ChannelConsuming {
             return;
         }
         Receiver<Integer> done = connection.awaiting(channel.number(), queues -> closeLate(then));
+        ConsumerExit exit = connection.context().broker().consumerExit();
         Countdown left = new Countdown(unsettled.size(), () -> done.receive(unsettled.size()));
         unsettled.forEach((queue, deliveries) ->
-                queue.close(loop, leaving.getOrDefault(queue, List.of()), deliveries, closed -> left.run()));
+                queue.close(loop, leaving.getOrDefault(queue, List.of()), deliveries, exit, closed -> left.run()));
     }
 
     /** What had been on its way is back, too, when its queues answer once more. */

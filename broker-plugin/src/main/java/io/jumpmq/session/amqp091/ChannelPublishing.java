@@ -28,8 +28,11 @@ import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.math.BigInteger;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** What a channel publishes, from basic.publish on. Belongs to its connection's loop. */
@@ -52,7 +55,6 @@ final class ChannelPublishing {
     private final Publication.Settlement confirmed = this::onConfirmed;
     private final Publication.Settlement mandatoryConfirmed = this::onMandatoryConfirmed;
     private final Publication.Settlement mandatorySettled = this::onMandatorySettled;
-    private final Receiver<Message> returns;
 
     // The publish that waits for its content.
     private byte[] exchangeName = NO_NAME;
@@ -85,10 +87,8 @@ final class ChannelPublishing {
         this.replies = replies;
         this.writer = writer;
         this.counters = counters;
-        this.returns = channel.guarded(
-                message -> writer.giveBack(message, ReplyCode.NO_ROUTE.text("a queue cannot be reached")));
         this.catalog = connection.context().broker().catalog();
-        this.publisher = new Publisher(catalog, connection.vhost(), channel.loop());
+        this.publisher = connection.newPublisher();
     }
 
     /** The arguments of basic.publish; {@link #publish} follows when the content is there. */
@@ -162,7 +162,7 @@ final class ChannelPublishing {
             });
         } else if (!isRoutable(to.exchange, message, mandatory, queues)) {
             if (mode instanceof ConfirmMode confirms) {
-                confirms.settle(confirms.open(), PublishOutcome.ACCEPTED);
+                confirms.settle(confirms.open(), unroutable(mandatory));
             }
         } else if (mode instanceof ConfirmMode confirms) {
             long number = confirms.open();
@@ -172,6 +172,13 @@ final class ChannelPublishing {
         } else {
             publisher.send(message, queues);
         }
+    }
+
+    /** A node that is cut off cannot know that a message has no queue, so it confirms only one that it has returned. */
+    private PublishOutcome unroutable(boolean isReturned) {
+        return isReturned || !connection.context().broker().mayBeOutdated()
+                ? PublishOutcome.ACCEPTED
+                : PublishOutcome.UNREACHABLE;
     }
 
     /** Publishes a message of a transaction: to those queues that still, or again, have these names. */
@@ -184,22 +191,30 @@ final class ChannelPublishing {
         // The default exchange knows queues by their names, too: those that came since as well.
         QueuePort[] queues = exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
                 ? publisher.route(exchange, message)
-                : named(names);
+                : named(names, message);
         if (queues.length == 0 && ReplyAddresses.isReply(exchange, message)) {
             commit.sent();
             reply(exchange, message, mandatory, commit::answered);
         } else if (isRoutable(exchange, message, mandatory, queues)) {
             commit.sent();
             publisher.send(message, queues, 0, 0, commit);
+        } else {
+            commit.note(unroutable(mandatory));
         }
     }
 
-    private QueuePort[] named(List<String> queues) {
-        return queues.stream()
+    /** If one of the queues has been deleted, its keys may belong to another now: the current route is added. */
+    private QueuePort[] named(List<String> names, Message message) {
+        Set<QueuePort> queues = names.stream()
                 .map(connection.vhost()::queue)
                 .filter(Objects::nonNull)
                 .map(QueueRecord::port)
-                .toArray(QueuePort[]::new);
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+        ExchangeRecord exchange = connection.vhost().exchange(message.exchange());
+        if (queues.size() < names.size() && exchange != null) {
+            queues.addAll(List.of(publisher.route(exchange, message)));
+        }
+        return queues.toArray(QueuePort[]::new);
     }
 
     /** Sends a direct reply, and goes on. A mandatory one is returned first if its requester is gone. */
@@ -222,7 +237,7 @@ final class ChannelPublishing {
 
     /** Counts a message, and sees to one that goes to no queue. */
     private boolean isRoutable(ExchangeRecord exchange, Message message, boolean mandatory, QueuePort[] queues) {
-        if (Publisher.count(counters, exchange, queues, mandatory)) {
+        if (publisher.count(counters, exchange, queues, mandatory)) {
             return true;
         }
         if (mandatory) {
@@ -301,15 +316,27 @@ final class ChannelPublishing {
     }
 
     private void onMandatoryConfirmed(Publication publication, PublishOutcome outcome) {
-        onMandatorySettled(publication, outcome);
+        returnIfUnrouted(publication, outcome);
         onConfirmed(publication, outcome);
     }
 
-    /** A queue that cannot be reached is as good as none. */
     private void onMandatorySettled(Publication publication, PublishOutcome outcome) {
-        if (outcome == PublishOutcome.UNREACHABLE && channel.isOpen()) {
-            counters.unroutable(true);
-            returns.receive(publication.message());
+        if (!returnIfUnrouted(publication, outcome)) {
+            publisher.countIfDropped(publication, outcome);
         }
+    }
+
+    /** A queue that cannot be reached, or was deleted, is as good as none. */
+    private boolean returnIfUnrouted(Publication publication, PublishOutcome outcome) {
+        boolean isUnrouted = outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.DELETED;
+        if (!isUnrouted || !channel.isOpen()) {
+            return false;
+        }
+        counters.unroutable(true);
+        String text = outcome == PublishOutcome.DELETED
+                ? ReplyCode.NO_ROUTE.name()
+                : ReplyCode.NO_ROUTE.text("a queue cannot be reached");
+        channel.<Message>guarded(message -> writer.giveBack(message, text)).receive(publication.message());
+        return true;
     }
 }

@@ -91,6 +91,9 @@ final class ChannelSettling {
                 .vhost()
                 .requireQueue(name)
                 .requireAccess(connection.context().id());
+        if (!get.noAck()) {
+            connection.ackBarrier().consumes(queue);
+        }
         Unacked.Source source = new Unacked.Fetching(queue, queue.port().home());
         source.queue().get(loop, get.noAck(), connection.awaiting(channel.number(), reply -> {
             connection.during(Method.BasicGet.ID);
@@ -103,7 +106,9 @@ final class ChannelSettling {
         Delivery delivery = fetched.delivery();
         boolean isQuorum = queue.settings().quorum();
         if (!channel.isOpen()) {
-            if (delivery != null && !noAck) {
+            if (delivery != null && noAck) {
+                connection.countUndelivered(queue);
+            } else if (delivery != null) {
                 source.queue().settle(loop, Settlement.REQUEUE, delivery);
             }
         } else if (delivery == null) {
@@ -158,9 +163,9 @@ final class ChannelSettling {
         QueuePort queue = held.port();
         if (how == Settlement.ACK) {
             counters.acknowledged(held.queue().settings().quorum());
-            queue.settle(loop, Settlement.ACK, held.delivery());
-        } else {
-            returns.add(queue, how, held.delivery());
+        }
+        if (!connection.ackBarrier().defers(held.queue(), queue, how, held.delivery())) {
+            returns.settle(loop, queue, how, held.delivery());
         }
         if (held.consumer() != null) {
             prefetch.settledDelivery();

@@ -1,13 +1,15 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.QueueDeleter;
 import io.jumpmq.broker.ReplyAddresses;
+import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.metrics.NodeCounters;
@@ -17,6 +19,7 @@ import io.jumpmq.session.GeneratedNames;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** What a channel's methods do to exchanges, queues and bindings. Belongs to its connection's loop. */
@@ -158,39 +161,66 @@ final class ChannelTopology {
         }
         connection.authorization().requireQueueDeclaration(name, declare.arguments());
         connection.context().broker().events().count(NodeCounters.Event.QUEUE_DECLARED);
-        String declared = name;
         lastQueue = name; // Whatever comes next may mean it; if it is refused, nothing does on this channel.
+        Command.DeclareQueue command = new Command.DeclareQueue(
+                connection.vhost().name(),
+                name,
+                declare.durable(),
+                declare.exclusive(),
+                declare.autoDelete(),
+                connection
+                        .vhost()
+                        .withQueueType(
+                                declare.arguments(), declare.durable(), declare.exclusive(), declare.autoDelete()),
+                connection.context().id());
         connection.change(
                 channel,
-                new Command.DeclareQueue(
-                        connection.vhost().name(),
-                        name,
-                        declare.durable(),
-                        declare.exclusive(),
-                        declare.autoDelete(),
-                        connection
-                                .vhost()
-                                .withQueueType(
-                                        declare.arguments(),
-                                        declare.durable(),
-                                        declare.exclusive(),
-                                        declare.autoDelete()),
-                        connection.context().id()),
+                command,
                 Method.QueueDeclare.ID,
                 !declare.nowait(),
-                (outcome, reply) -> {
-                    QueueRecord queue = connection.vhost().queue(declared);
-                    if (outcome.changes().isEmpty() && queue != null) {
-                        QueuePort port = queue.port();
-                        port.touch(channel.loop());
-                        port.stat(
-                                channel.loop(),
-                                stat -> reply.accept(
-                                        () -> answerDeclared(declare.nowait(), declared, stat.orThrow(queue))));
-                    } else { // It is new, or was there and has been deleted since.
-                        reply.accept(() -> answerDeclared(declare.nowait(), declared, NEW));
-                    }
-                });
+                (outcome, reply) -> onDeclared(command, declare.nowait(), outcome, true, reply));
+    }
+
+    /**
+     * Asks a queue that already existed for its counts. One that does not answer may have been deleting itself, by {@code x-expires} or
+     * auto-delete, so it is declared a second time.
+     */
+    private void onDeclared(
+            Command.DeclareQueue command, boolean nowait, Outcome outcome, boolean isFirst, Consumer<Runnable> reply) {
+        String name = command.name();
+        QueueRecord queue = connection.vhost().queue(name);
+        AmqpException failure = outcome.failure();
+        if (failure != null) {
+            reply.accept(() -> {
+                throw failure;
+            });
+            return;
+        }
+        if (!outcome.changes().isEmpty() || (queue == null && !isFirst)) {
+            reply.accept(() -> answerDeclared(nowait, name, NEW));
+            return;
+        }
+        Runnable again = () -> connection
+                .context()
+                .broker()
+                .submit(
+                        channel.loop(),
+                        command,
+                        connection.user().name(),
+                        !nowait,
+                        second -> onDeclared(command, nowait, second, false, reply));
+        if (queue == null) {
+            again.run();
+            return;
+        }
+        queue.port().touch(channel.loop());
+        queue.port().stat(channel.loop(), stat -> {
+            if (isFirst && stat instanceof QueueReply.Unreachable && channel.isOpen()) {
+                again.run();
+            } else {
+                reply.accept(() -> answerDeclared(nowait, name, stat.orThrow(queue)));
+            }
+        });
     }
 
     private void answerDeclared(boolean nowait, String queue, QueueStat stat) {
@@ -214,22 +244,19 @@ final class ChannelTopology {
             return;
         }
         queue.requireAccess(connection.context().id());
-        Receiver<QueueStat> counted = stat -> {
-            if (delete.ifUnused() && stat.consumers() > 0) {
-                throw new AmqpException(ReplyCode.PRECONDITION_FAILED, queue + " in use");
-            } else if (delete.ifEmpty()) {
-                queue.requireEmpty(stat);
-            }
-            change(
-                    new Command.DeleteQueue(connection.vhost().name(), name, queue.id()),
-                    Method.QueueDelete.ID,
-                    !delete.nowait(),
-                    () -> {
-                        listener().removed(queue, "deleted", stat.ready());
-                        channel.answer(delete.nowait() ? null : new Method.QueueDeleteOk(stat.ready()));
-                    });
-        };
-        queue.port().stat(channel.loop(), awaiting(queue, Method.QueueDelete.ID, counted));
+        DeleteRequest request = new DeleteRequest(
+                delete.ifUnused(), delete.ifEmpty(), false, connection.user().name());
+        QueueDeleter.delete(
+                connection.context().broker(),
+                channel.loop(),
+                queue,
+                request,
+                connection.awaiting(channel.number(), reply -> {
+                    connection.during(Method.QueueDelete.ID);
+                    int messages = reply.orThrow();
+                    listener().removed(queue, "deleted", messages);
+                    channel.answer(delete.nowait() ? null : new Method.QueueDeleteOk(messages));
+                }));
     }
 
     private void onQueuePurge(Method.QueuePurge purge) {

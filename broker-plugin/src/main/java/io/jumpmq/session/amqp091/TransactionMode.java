@@ -122,9 +122,14 @@ final class TransactionMode implements ChannelMode {
 
         @Override
         public void settled(Publication publication, PublishOutcome outcome) {
-            failed |= outcome != PublishOutcome.ACCEPTED;
-            isLost |= outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN;
+            note(outcome);
             answered();
+        }
+
+        /** What became of one of its messages. */
+        void note(PublishOutcome outcome) {
+            failed |= outcome != PublishOutcome.ACCEPTED;
+            isLost |= outcome != PublishOutcome.ACCEPTED && outcome != PublishOutcome.REFUSED;
         }
 
         private void giveUp() {

@@ -7,6 +7,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.ConsumeOutcome;
+import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueUnreachableException;
@@ -124,6 +125,9 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         boolean noAck = presettled && !maxMessageSize.isLimited();
         this.terms = new Subscription(link.getName(), noAck, false, 0, true, priority(link));
         this.subscribed = session.connection().awaited(() -> {});
+        if (!terms.noAck()) {
+            session.connection().ackBarrier().consumes(record);
+        }
         this.number = queue.subscribe(loop, terms, this);
         this.credit = new LinkCredit(link, (count, drain) -> queue.credit(loop, this.number, count, drain));
     }
@@ -278,7 +282,9 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
     private void onDelivered(Delivery delivery) {
         if (closed) {
-            if (!terms.noAck()) {
+            if (terms.noAck()) {
+                session.connection().countUndelivered(record);
+            } else {
                 late = true;
                 queue.settle(loop, Settlement.REQUEUE, delivery);
             }
@@ -406,14 +412,17 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         }
         for (Waiting waiting : session.takeWaiting(this)) {
             session.connection().machine().memory().keep(-waiting.heldBytes());
-            if (!terms.noAck()) {
+            if (terms.noAck()) {
+                session.connection().countUndelivered(record);
+            } else {
                 unsettled.add(waiting.delivery);
             }
         }
         Runnable left = () -> session.declarations().withdraw(link, then);
-        queue.close(loop, List.of(number), unsettled, closing -> {
+        ConsumerExit exit = session.connection().context().broker().consumerExit();
+        queue.close(loop, List.of(number), unsettled, exit, closing -> {
             if (late) {
-                queue.close(loop, List.of(), List.of(), again -> left.run()); // After what was on its way.
+                queue.close(loop, List.of(), List.of(), exit, again -> left.run()); // After what was on its way.
             } else {
                 left.run();
             }

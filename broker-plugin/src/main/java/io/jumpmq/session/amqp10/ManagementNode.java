@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.Authorization;
+import io.jumpmq.broker.QueueDeleter;
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Command;
@@ -9,6 +10,7 @@ import io.jumpmq.broker.catalog.NoQuorumException;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.broker.queue.QueueUnreachableException;
 import io.jumpmq.metrics.NodeCounters;
@@ -215,14 +217,12 @@ final class ManagementNode {
             return;
         }
         queue.requireAccess(context.id());
-        queue.port().stat(context.loop(), awaiting(answer, reply -> {
-            int ready = reply.orThrow(queue).ready();
-            Command delete = new Command.DeleteQueue(vhost.name(), name, queue.id());
-            change(delete, ManagementAnswer.BAD_REQUEST, answer, outcome -> {
-                context.listener().removed(queue, "deleted", ready);
-                count(ready, answer);
-            });
-        }));
+        QueueDeleter.delete(
+                context.broker(), context.loop(), queue, DeleteRequest.by(user.name()), awaiting(answer, reply -> {
+                    int ready = reply.orThrow();
+                    context.listener().removed(queue, "deleted", ready);
+                    count(ready, answer);
+                }));
     }
 
     private void purge(String name, ManagementAnswer answer) {

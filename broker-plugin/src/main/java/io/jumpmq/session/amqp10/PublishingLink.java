@@ -88,7 +88,7 @@ final class PublishingLink implements LinkMachine {
         this.counters = session.counters();
         this.catalog = session.connection().context().broker().catalog();
         this.vhost = session.connection().vhost();
-        this.publisher = new Publisher(catalog, vhost, session.loop());
+        this.publisher = session.connection().newPublisher();
         this.assembly = new Assembly(session.connection().machine());
         this.gate = session.connection().gate();
         if (address != null) {
@@ -257,7 +257,7 @@ final class PublishingLink implements LinkMachine {
         }
         if (queues.length == 0 && ReplyAddresses.isReply(where.exchange, message)) {
             reply(delivery, where.exchange, message);
-        } else if (!Publisher.count(counters, where.exchange, queues, !settled)) {
+        } else if (!publisher.count(counters, where.exchange, queues, !settled)) {
             settle(delivery, Released.getInstance());
             requireQueue();
         } else if (settled) {
@@ -355,7 +355,7 @@ final class PublishingLink implements LinkMachine {
             case ACCEPTED -> settle(delivery, Accepted.getInstance());
             case REFUSED -> reject(delivery, FULL);
             case UNKNOWN -> reject(delivery, HOME_LOST);
-            case UNREACHABLE -> settle(delivery, Released.getInstance());
+            case UNREACHABLE, DELETED -> settle(delivery, Released.getInstance());
         }
         topUp();
         session.connection().flushLater();

@@ -2,6 +2,8 @@ package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.metrics.DropReason;
+import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.GeneratedNames;
 import io.netty.buffer.ByteBuf;
 import org.apache.qpid.proton.amqp.messaging.Source;
@@ -30,6 +32,9 @@ final class ReplyLink implements LinkMachine {
     private void onReply(Message reply) {
         if (link().getCredit() > 0 && session().connection().machine().mayDeliver(reply.footprint())) {
             responses.send(Amqp10Format.encode(reply.in(Amqp10Format.INSTANCE)), () -> {});
+        } else {
+            ConnectionContext context = session().connection().context();
+            context.broker().drops().count(DropReason.REPLY_UNDELIVERABLE, context.name(), 1);
         }
     }
 

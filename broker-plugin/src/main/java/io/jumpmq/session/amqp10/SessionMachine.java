@@ -337,9 +337,9 @@ final class SessionMachine {
     void settle(QueueRecord record, QueuePort queue, io.jumpmq.broker.queue.Delivery delivery, Settlement how) {
         if (how == Settlement.ACK) {
             counters.acknowledged(record.settings().quorum());
-            queue.settle(loop(), Settlement.ACK, delivery);
-        } else {
-            returns.add(queue, how, delivery);
+        }
+        if (!connection.ackBarrier().defers(record, queue, how, delivery)) {
+            returns.settle(loop(), queue, how, delivery);
         }
     }
 

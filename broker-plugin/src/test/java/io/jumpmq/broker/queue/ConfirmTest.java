@@ -151,7 +151,7 @@ class ConfirmTest {
         publish(Letter.of("late").persistent());
 
         assertThat(log.records).containsExactly("+a", "all deleted");
-        assertThat(answers).containsExactly("a accepted", "late accepted");
+        assertThat(answers).containsExactly("a accepted", "late refused");
     }
 
     private void publish(Letter letter) {

@@ -153,7 +153,7 @@ final class QueueModel implements QueueSubject {
     @Override
     public void publish(int id, Mail mail, Message message, long now) {
         if (deleted) {
-            events.add(id + " accepted");
+            events.add(id + " refused");
             return;
         }
         Item item = new Item(id, message);

@@ -27,7 +27,13 @@ class HomeTest {
     private final SimulatedNode node = new SimulatedNode(
             Simulation.inOrder(0), new NodeStorage.Volatile(), new SimulatedNode.Shape(2, 1 << 20, 1 << 20));
     private final List<LaneHandler> lanes = new ArrayList<>();
-    private final Home home = new Home(NodeId.of(9, 9), TestIds.NODE, List.of(), new RecordingLinks(), node.loops());
+    private final Home home = new Home(
+            NodeId.of(9, 9),
+            TestIds.NODE,
+            List.of(),
+            new RecordingLinks(),
+            node.loops(),
+            node.broker().drops());
     private final RemoteQueue queue;
 
     HomeTest() throws IOException {

@@ -226,7 +226,7 @@ class RemoteQueueTest {
         nodes.cut();
         nodes.cut(); // The first attempt after a lane that has lasted comes at once.
         play(publish("dropped"));
-        assertThat(link()).isEqualTo(new LinkFigures(QueueLag.NONE, QueueLag.NONE, 1));
+        assertThat(link()).isEqualTo(new LinkFigures(QueueLag.NONE, QueueLag.NONE, 3)); // Two were in flight.
     }
 
     @Test
@@ -348,9 +348,8 @@ class RemoteQueueTest {
         play("< 1 basic.nack delivery-tag=1");
     }
 
-    /** As on one node: it was routed before the queue went. */
     @Test
-    void aMessageIsGoneWithAQueueThatWasDeletedMeanwhile() throws IOException {
+    void aMessageIsNackedIfItsQueueWasDeletedMeanwhile() throws IOException {
         open("cancels");
         confirms();
         nodes.delete("far", nodes.far);
@@ -358,7 +357,7 @@ class RemoteQueueTest {
         near.advance(100);
         nodes.delete("far", near);
         near.advance(100);
-        play("< 1 basic.ack delivery-tag=1");
+        play("< 1 basic.nack delivery-tag=1");
     }
 
     @Test

@@ -17,6 +17,13 @@ final class SlowCatalogLog implements CatalogLog {
     private final ArrayDeque<Proposal> proposals = new ArrayDeque<>();
     private @Nullable Machine machine;
 
+    boolean isCutOff;
+
+    @Override
+    public boolean isCutOff() {
+        return isCutOff;
+    }
+
     @Override
     public void attach(Machine newMachine) {
         machine = newMachine;
@@ -43,9 +50,14 @@ final class SlowCatalogLog implements CatalogLog {
 
     /** In the order of the log, as a replicated one would. */
     void commit() {
+        commit(Integer.MAX_VALUE);
+    }
+
+    /** Takes only so many steps of the first proposal. */
+    void commit(int steps) {
         Proposal next = proposals.remove();
         List<Outcome> outcomes = new ArrayList<>();
-        for (Batch step : next.steps) {
+        for (Batch step : next.steps.stream().limit(steps).toList()) {
             Outcome outcome = decide(step);
             outcomes.add(outcome);
             if (!(outcome instanceof Outcome.Committed)) {

@@ -62,7 +62,7 @@ final class SteppedBroker {
                 new NodeStorage.Volatile(TestIds.NODE, catalogLog));
     }
 
-    private SteppedBroker(Simulation simulation, SimulatedNode.Shape shape, NodeStorage storage) {
+    SteppedBroker(Simulation simulation, SimulatedNode.Shape shape, NodeStorage storage) {
         this.simulation = simulation;
         try {
             node = new SimulatedNode(simulation, storage, shape);

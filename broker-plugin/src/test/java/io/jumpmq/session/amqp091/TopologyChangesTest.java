@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.security.TopicPermission;
 import io.jumpmq.session.ConnectionSettings;
@@ -133,7 +132,7 @@ class TopologyChangesTest {
     @Test
     void whatALogDidNotTakeIsAskedForAgain() {
         send(1, declare("a"), declare("b"), declare("c"));
-        log.answer(new Outcome.Committed(List.of()));
+        broker.broker().catalogLoop().run(() -> log.commit(1));
         broker.settle();
         assertThat(log.waiting()).containsExactly(2);
         commit();

@@ -88,7 +88,7 @@ class CreditTest {
             }
             node.settle();
             hear();
-            publisher = new Publisher(node.broker().catalog(), node.vhost(), loop());
+            publisher = new Publisher(node.broker(), node.vhost(), loop());
         }
 
         Loop loop() {

@@ -1,0 +1,79 @@
+package io.jumpmq.broker;
+
+import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.DeleteRequest;
+import io.jumpmq.broker.queue.DeleteResult;
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.QueueUnreachableException;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import org.jspecify.annotations.Nullable;
+
+/** The requester's side of {@link QueuePort#delete}, for all protocols: asks the queue, then waits for this node's catalog. */
+public final class QueueDeleter {
+    /** The answer for the client. */
+    public interface Reply {
+        /**
+         * How many messages were ready in the deleted queue.
+         *
+         * @throws AmqpException when it was not deleted, or may not have been
+         */
+        int orThrow();
+    }
+
+    private QueueDeleter() {}
+
+    /** Deletes a queue. The answer is received on {@code from}. */
+    public static void delete(
+            Broker broker, Loop from, QueueRecord queue, DeleteRequest request, Receiver<Reply> answer) {
+        queue.port().delete(from, request, reply -> {
+            if (!(reply instanceof QueueReply.Answered<DeleteResult> answered)) {
+                answer.receive(reply(0, queue.isDeleted() ? null : new QueueUnreachableException(queue)));
+                return;
+            }
+            DeleteResult result = answered.value();
+            AmqpException failure = failure(queue, result);
+            if (failure != null || queue.isDeleted()) {
+                answer.receive(reply(result.messages(), failure));
+                return;
+            }
+            // Repeating the command changes nothing; its answer comes when this node has applied the first one.
+            Command again = new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
+            broker.submit(
+                    from,
+                    again,
+                    request.user(),
+                    true,
+                    outcome -> answer.receive(reply(result.messages(), outcome.failure())));
+        });
+    }
+
+    private static Reply reply(int messages, @Nullable AmqpException failure) {
+        return () -> {
+            if (failure != null) {
+                throw failure;
+            }
+            return messages;
+        };
+    }
+
+    private static @Nullable AmqpException failure(QueueRecord queue, DeleteResult result) {
+        return switch (result.status()) {
+            case DELETED -> null;
+            case IN_USE -> refusal(queue + " in use");
+            case NOT_EMPTY -> refusal(queue + " not empty");
+            case MOVING -> refusal(queue + " is moving, and may not be empty: wait until that is over");
+            case NO_QUORUM -> new Outcome.NoQuorum(result.cause()).failure();
+            case IN_DOUBT -> new Outcome.Unknown(result.cause()).failure();
+        };
+    }
+
+    private static AmqpException refusal(String text) {
+        return new AmqpException(ReplyCode.PRECONDITION_FAILED, text);
+    }
+}

@@ -1,0 +1,106 @@
+package io.jumpmq.session;
+
+import io.jumpmq.broker.Publisher;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.Publication;
+import io.jumpmq.broker.queue.PublishOutcome;
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.Settlement;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a connection's acknowledgements from becoming durable before its earlier publishes. A consumer that republishes a message and
+ * then acknowledges it would otherwise lose both in a crash: the original deleted, the copy not yet written.
+ *
+ * <p>An acknowledgement or rejection that follows a publish in flight is {@linkplain Settlement#DEFER deferred}: the consumer gets its
+ * next message at once, and the queue deletes the old one when those publishes have been answered. If the link to their node broke
+ * instead, the message is requeued. A connection that has never consumed from a durable queue pays nothing.
+ *
+ * <p>Belongs to the connection's loop, and finishes its work after the connection has closed.
+ */
+public final class AckBarrier implements Publisher.Watcher {
+    /** Beyond so many waiting acknowledgements, further ones keep their prefetch slots, which stops the deliveries. */
+    private static final int MAX_DEFERRED = 10_000;
+
+    private record Waiting(QueuePort queue, Settlement how, Delivery delivery) {}
+
+    private final Loop loop;
+    private final LongAdder waitingOnNode;
+
+    /** Oldest first; the first always has a publish in flight. */
+    private final ArrayDeque<Batch> batches = new ArrayDeque<>(0);
+
+    private boolean isConsuming;
+    private int deferred;
+
+    /** Consecutive publishes, and the settlements that came after them and before the next publish. */
+    private final class Batch implements Publication.Settlement {
+        private final List<Waiting> waiting = new ArrayList<>(0);
+        private int inFlight;
+        private boolean isLost;
+
+        @Override
+        public void settled(Publication publication, PublishOutcome outcome) {
+            isLost |= outcome == PublishOutcome.UNKNOWN;
+            if (--inFlight == 0) {
+                release();
+            }
+        }
+    }
+
+    /** @param waitingOnNode counts the waiting settlements of all connections, for a clean shutdown */
+    AckBarrier(Loop loop, LongAdder waitingOnNode) {
+        this.loop = loop;
+        this.waitingOnNode = waitingOnNode;
+    }
+
+    /** The connection consumes or fetches from a queue with manual acknowledgement. */
+    public void consumes(QueueRecord queue) {
+        isConsuming |= queue.durable();
+    }
+
+    @Override
+    public Publication.@Nullable Settlement watch() {
+        if (!isConsuming) {
+            return null;
+        }
+        if (batches.isEmpty() || !batches.getLast().waiting.isEmpty()) {
+            batches.add(new Batch());
+        }
+        Batch batch = batches.getLast();
+        batch.inFlight++;
+        return batch;
+    }
+
+    /** Takes over a settlement that has to wait. Returns false if the caller is to send it to the queue now. */
+    public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery) {
+        if (batches.isEmpty() || !record.durable() || (how != Settlement.ACK && how != Settlement.REJECT)) {
+            return false;
+        }
+        batches.getLast().waiting.add(new Waiting(queue, how, delivery));
+        waitingOnNode.increment();
+        if (++deferred <= MAX_DEFERRED) {
+            queue.settle(loop, Settlement.DEFER, delivery);
+        }
+        return true;
+    }
+
+    private void release() {
+        Returns returns = new Returns();
+        while (!batches.isEmpty() && batches.getFirst().inFlight == 0) {
+            Batch batch = batches.removeFirst();
+            for (Waiting one : batch.waiting) {
+                returns.add(one.queue, batch.isLost ? Settlement.RELEASE : one.how, one.delivery);
+            }
+            deferred -= batch.waiting.size();
+            waitingOnNode.add(-batch.waiting.size());
+        }
+        returns.send(loop);
+    }
+}
