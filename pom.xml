@@ -30,8 +30,19 @@
     <maven.compiler.release>17</maven.compiler.release>
     <!-- -Werror stops at the first class with a warning; -Dwarnings=-g shows them all. -->
     <warnings>-Werror</warnings>
-    <!-- Tests tagged "long" run with -Plong. -->
-    <excluded.tests>long</excluded.tests>
+    <error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.*</error-prone>
+    <main.checks>${error-prone} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.jumpmq</main.checks>
+    <test.checks>${error-prone} -Xep:NullAway:OFF</test.checks>
+
+    <!-- JUnit tag expressions. The profiles at the end of this file choose other tests. -->
+    <included.tests />
+    <excluded.tests>slow | long</excluded.tests>
+    <three-nodes.skip>true</three-nodes.skip>
+    <!-- These two only end a hang. The second also ends a loop that ignores interrupts. -->
+    <test.timeout>15m</test.timeout>
+    <fork.timeout.seconds>3600</fork.timeout.seconds>
+    <!-- What tests print goes to target/surefire-reports and target/failsafe-reports. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <short.tests.tier>1</short.tests.tier>
     <test.compiler />
 
@@ -353,7 +364,6 @@
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
               <arg>-Xlint:all,-processing,-missing-explicit-ctor,-requires-automatic,-classfile</arg>
               <arg>${warnings}</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.jumpmq -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>
@@ -368,13 +378,37 @@
               </path>
             </annotationProcessorPaths>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-compile</id>
+              <configuration>
+                <compilerArgs combine.children="append">
+                  <arg>${main.checks}</arg>
+                </compilerArgs>
+              </configuration>
+            </execution>
+            <execution>
+              <id>default-testCompile</id>
+              <configuration>
+                <compilerArgs combine.children="append">
+                  <arg>${test.checks}</arg>
+                </compilerArgs>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire-plugin.version}</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
+            <groups>${included.tests}</groups>
             <excludedGroups>${excluded.tests}</excludedGroups>
+            <forkedProcessTimeoutInSeconds>${fork.timeout.seconds}</forkedProcessTimeoutInSeconds>
+            <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+              <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+            </systemPropertyVariables>
             <argLine>-Xmx2g -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler} -Dtest.fork=${surefire.forkNumber}</argLine>
           </configuration>
         </plugin>
@@ -385,6 +419,14 @@
             <!-- Most of them wait for processes that were killed or cut off. In this order no long one comes last. -->
             <forkCount>3</forkCount>
             <runOrder>reversealphabetical</runOrder>
+            <trimStackTrace>false</trimStackTrace>
+            <groups>${included.tests}</groups>
+            <excludedGroups>${excluded.tests}</excludedGroups>
+            <forkedProcessTimeoutInSeconds>${fork.timeout.seconds}</forkedProcessTimeoutInSeconds>
+            <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+              <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+            </systemPropertyVariables>
             <argLine>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler} -Dtest.fork=${surefire.forkNumber}</argLine>
           </configuration>
           <executions>
@@ -453,10 +495,66 @@
 
   <profiles>
     <profile>
+      <!-- mvn -Pquick: for daily work. No static checks and no jar; of the broker's tests, those that its pom lists. -->
+      <id>quick</id>
+      <properties>
+        <main.checks>-proc:none</main.checks>
+        <test.checks>-proc:none</test.checks>
+        <spotless.check.skip>true</spotless.check.skip>
+        <skipITs>true</skipITs>
+        <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
+      </properties>
+      <build>
+        <defaultGoal>test</defaultGoal>
+        <!--
+          In the usual directory, a later "mvn verify" would find these classes up to date and skip Error Prone.
+          The path ends in "target" because ArchUnit recognises test classes by "target/test-classes".
+        -->
+        <directory>${project.basedir}/target/quick/target</directory>
+      </build>
+    </profile>
+    <profile>
+      <!-- A class that -Dtest names runs with its slow tests. -->
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excluded.tests>long</excluded.tests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- So does a class that -Dit.test names. -->
+      <id>named-integration-test</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <excluded.tests>long</excluded.tests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Pslow: the tests tagged "slow", and conformance on three nodes. CI runs it after "mvn verify". -->
+      <id>slow</id>
+      <properties>
+        <included.tests>slow</included.tests>
+        <excluded.tests>long</excluded.tests>
+        <three-nodes.skip>false</three-nodes.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Plong: the nightly run. Every test, including those tagged "slow" and "long". -->
       <id>long</id>
       <properties>
-        <excluded.tests>none</excluded.tests>
+        <excluded.tests />
+        <three-nodes.skip>false</three-nodes.skip>
         <short.tests.tier>4</short.tests.tier>
+        <test.timeout>12h</test.timeout>
+        <fork.timeout.seconds>0</fork.timeout.seconds>
       </properties>
     </profile>
   </profiles>

@@ -167,6 +167,27 @@
         <artifactId>maven-failsafe-plugin</artifactId>
       </plugin>
       <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>slowest-tests</id>
+            <phase>post-integration-test</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>src/build/java/SlowestTests.java</argument>
+                <argument>${project.build.directory}</argument>
+                <argument>${maven.build.timestamp}</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-shade-plugin</artifactId>
         <executions>
           <execution>
@@ -212,6 +233,34 @@
 
   <profiles>
     <profile>
+      <!-- The cores, the protocol sessions and the settings, without their longest randomized tests. -->
+      <id>quick</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <includes>
+                <include>io/jumpmq/broker/**/*Test.java</include>
+                <include>io/jumpmq/config/**/*Test.java</include>
+                <include>io/jumpmq/metrics/**/*Test.java</include>
+                <include>io/jumpmq/plugin/**/*Test.java</include>
+                <include>io/jumpmq/security/**/*Test.java</include>
+                <include>io/jumpmq/session/**/*Test.java</include>
+                <include>io/jumpmq/value/**/*Test.java</include>
+              </includes>
+              <excludes>
+                <exclude>**/*FuzzTest.java</exclude>
+                <exclude>**/*ModelTest.java</exclude>
+                <exclude>**/UnackedDeliveriesTest.java</exclude>
+                <exclude>**/WaitingExchangeTest.java</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- What clients see of one broker they see of three nodes, with each connection to another one. -->
       <id>as-a-cluster</id>
       <activation>
@@ -230,6 +279,9 @@
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
+                  <skipITs>${three-nodes.skip}</skipITs>
+                  <groups combine.self="override" />
+                  <reportNameSuffix>three-nodes</reportNameSuffix>
                   <includes>
                     <include>io/jumpmq/conformance/*Test.java</include>
                     <include>io/jumpmq/management/DefinitionsTest.java</include>

@@ -27,6 +27,12 @@
 
   <profiles>
     <profile>
+      <id>quick</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+    </profile>
+    <profile>
       <!-- README.md has the command. -->
       <id>bench</id>
       <properties>
