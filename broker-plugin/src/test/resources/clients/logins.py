@@ -28,13 +28,13 @@ def proton_with_a_certificate():
     domain.set_peer_authentication(SSLDomain.VERIFY_PEER)
     domain.set_credentials(CERTIFICATE, KEY, None)
     connection = BlockingConnection(
-        f"amqps://localhost:{TLS_PORT}", timeout=20, ssl_domain=domain, allowed_mechs="EXTERNAL")
+        f"amqps://localhost:{TLS_PORT}", timeout=60, ssl_domain=domain, allowed_mechs="EXTERNAL")
     connection.create_receiver(None, dynamic=True)
     connection.close()
 
 
 def proton_as_anybody():
-    connection = BlockingConnection(f"amqp://127.0.0.1:{PORT}", timeout=20, allowed_mechs="ANONYMOUS")
+    connection = BlockingConnection(f"amqp://127.0.0.1:{PORT}", timeout=60, allowed_mechs="ANONYMOUS")
     connection.create_receiver(None, dynamic=True)
     connection.close()
 

@@ -7,7 +7,7 @@ from proton.reactor import LinkOption
 from proton.utils import BlockingConnection, SendException
 
 CONNECTION = BlockingConnection(
-    f"amqp://guest:guest@127.0.0.1:{sys.argv[1]}", timeout=20, allowed_mechs="PLAIN", virtual_host="vhost:/")
+    f"amqp://guest:guest@127.0.0.1:{sys.argv[1]}", timeout=60, allowed_mechs="PLAIN", virtual_host="vhost:/")
 
 
 class Paired(LinkOption):

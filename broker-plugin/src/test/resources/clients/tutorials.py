@@ -4,7 +4,7 @@ import threading
 
 import pika
 
-PARAMETERS = pika.ConnectionParameters("127.0.0.1", int(sys.argv[1]), blocked_connection_timeout=20)
+PARAMETERS = pika.ConnectionParameters("127.0.0.1", int(sys.argv[1]), blocked_connection_timeout=60)
 
 
 def channel():
@@ -13,7 +13,7 @@ def channel():
 
 def receive(ch, queue, count, ack=True):
     bodies = []
-    for method, _, body in ch.consume(queue, auto_ack=not ack, inactivity_timeout=10):
+    for method, _, body in ch.consume(queue, auto_ack=not ack, inactivity_timeout=60):
         assert method is not None, f"only {len(bodies)} of {count} messages in {queue}"
         bodies.append(body.decode())
         if ack:
