@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** RabbitMQ's own client of AMQP 1.0, which declares and binds by way of the management node. */
-@JumpMqOnly("RabbitMQ has the management node since version 4")
 class Amqp10ManagementTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -41,6 +40,7 @@ class Amqp10ManagementTest {
     }
 
     @Test
+    @JumpMqOnly("in RabbitMQ the first binding of a queue keeps its weight")
     void aRingIsDeclaredAndBoundAndSendsEachKeyWhereTheOtherProtocolDoes() throws Exception {
         String ring = broker.newExchangeName();
         management.exchange(ring).type("x-consistent-hash").declare();

@@ -71,6 +71,7 @@ class ConsistentHashTest {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ 4.2.5 has no limit")
     void aWeightBeyondTenThousandIsRefused() throws Exception {
         String exchange = exchange(null);
         String queue = broker.channel()

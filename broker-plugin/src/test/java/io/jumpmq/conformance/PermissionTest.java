@@ -1,5 +1,6 @@
 package io.jumpmq.conformance;
 
+import static io.jumpmq.conformance.TestedBroker.expected;
 import static io.jumpmq.conformance.BrokerUnderTest.bytes;
 import static io.jumpmq.conformance.BrokerUnderTest.reply;
 import static io.jumpmq.conformance.BrokerUnderTest.unique;
@@ -76,8 +77,13 @@ class PermissionTest {
         return name;
     }
 
-    private static String refused(String kind, String name) {
-        return "channel 403 ACCESS_REFUSED - access to " + kind + " '" + name
+    /** RabbitMQ names the missing permission. */
+    private static String refusedAccessTo(String permission) {
+        return "channel 403 ACCESS_REFUSED - " + expected("", permission + " ") + "access to ";
+    }
+
+    private static String refused(String permission, String kind, String name) {
+        return refusedAccessTo(permission) + kind + " '" + name
                 + "' in vhost '/' refused for user 'limited'";
     }
 
@@ -98,12 +104,12 @@ class PermissionTest {
     void declaringAndDeletingIsConfiguring() throws Exception {
         String name = unique("rw");
         assertThat(reply(channel(), c -> c.queueDeclare(name, false, true, false, null)))
-                .isEqualTo(refused("queue", name));
-        assertThat(reply(channel(), c -> c.queueDelete(name))).isEqualTo(refused("queue", name));
-        assertThat(reply(channel(), c -> c.exchangeDeclare(name, "fanout"))).isEqualTo(refused("exchange", name));
-        assertThat(reply(channel(), c -> c.exchangeDelete(name))).isEqualTo(refused("exchange", name));
+                .isEqualTo(refused("configure", "queue", name));
+        assertThat(reply(channel(), c -> c.queueDelete(name))).isEqualTo(refused("configure", "queue", name));
+        assertThat(reply(channel(), c -> c.exchangeDeclare(name, "fanout"))).isEqualTo(refused("configure", "exchange", name));
+        assertThat(reply(channel(), c -> c.exchangeDelete(name))).isEqualTo(refused("configure", "exchange", name));
         assertThat(reply(channel(), c -> c.queueDeclare("", false, true, false, null)))
-                .startsWith("channel 403 ACCESS_REFUSED - access to queue 'amq.gen-");
+                .startsWith(refusedAccessTo("configure") + "queue 'amq.gen-");
     }
 
     @Test
@@ -116,36 +122,36 @@ class PermissionTest {
     void publishingIsWritingToTheExchange() throws Exception {
         String exchange = exchange("cr");
         assertThat(reply(channel(), c -> c.basicPublish(exchange, "k", null, new byte[1])))
-                .isEqualTo(refused("exchange", exchange));
+                .isEqualTo(refused("write", "exchange", exchange));
         channel().exchangeDelete(exchange);
     }
 
     @Test
     void theDefaultExchangeHasANameHere() throws Exception {
         assertThat(reply(channel(), c -> c.basicPublish("", queue("crw"), null, new byte[1])))
-                .isEqualTo(refused("exchange", "amq.default"));
+                .isEqualTo(refused("write", "exchange", "amq.default"));
     }
 
     @Test
     void fetchingConsumingAndPurgingIsReadingTheQueue() throws Exception {
         String queue = queue("cw");
-        assertThat(reply(channel(), c -> c.basicGet(queue, true))).isEqualTo(refused("queue", queue));
-        assertThat(reply(channel(), c -> Inbox.of(c, queue))).isEqualTo(refused("queue", queue));
-        assertThat(reply(channel(), c -> c.queuePurge(queue))).isEqualTo(refused("queue", queue));
+        assertThat(reply(channel(), c -> c.basicGet(queue, true))).isEqualTo(refused("read", "queue", queue));
+        assertThat(reply(channel(), c -> Inbox.of(c, queue))).isEqualTo(refused("read", "queue", queue));
+        assertThat(reply(channel(), c -> c.queuePurge(queue))).isEqualTo(refused("read", "queue", queue));
     }
 
     @Test
     void bindingIsWritingToTheQueueAndReadingTheExchange() throws Exception {
         String queue = queue("cr");
         String exchange = exchange("crw");
-        assertThat(reply(channel(), c -> c.queueBind(queue, exchange, ""))).isEqualTo(refused("queue", queue));
-        assertThat(reply(channel(), c -> c.queueUnbind(queue, exchange, ""))).isEqualTo(refused("queue", queue));
+        assertThat(reply(channel(), c -> c.queueBind(queue, exchange, ""))).isEqualTo(refused("write", "queue", queue));
+        assertThat(reply(channel(), c -> c.queueUnbind(queue, exchange, ""))).isEqualTo(refused("write", "queue", queue));
         String writable = queue("cw");
         String unreadable = exchange("cw");
         assertThat(reply(channel(), c -> c.queueBind(writable, unreadable, "")))
-                .isEqualTo(refused("exchange", unreadable));
+                .isEqualTo(refused("read", "exchange", unreadable));
         assertThat(reply(channel(), c -> c.queueUnbind(writable, unreadable, "")))
-                .isEqualTo(refused("exchange", unreadable));
+                .isEqualTo(refused("read", "exchange", unreadable));
         channel().exchangeDelete(exchange);
         channel().exchangeDelete(unreadable);
     }
@@ -155,9 +161,9 @@ class PermissionTest {
         String readable = exchange("cr");
         String writable = exchange("cw");
         assertThat(reply(channel(), c -> c.exchangeBind(readable, readable, "")))
-                .isEqualTo(refused("exchange", readable));
+                .isEqualTo(refused("write", "exchange", readable));
         assertThat(reply(channel(), c -> c.exchangeBind(writable, writable, "")))
-                .isEqualTo(refused("exchange", writable));
+                .isEqualTo(refused("read", "exchange", writable));
         channel().exchangeBind(writable, readable, "");
         channel().exchangeDelete(readable);
         channel().exchangeDelete(writable);
@@ -170,14 +176,14 @@ class PermissionTest {
         assertThat(reply(
                         channel(),
                         c -> c.exchangeDeclare(name, "fanout", false, true, Map.of("alternate-exchange", other))))
-                .isEqualTo(refused("exchange", other));
+                .isEqualTo(refused("write", "exchange", other));
         String unreadable = unique("cw");
         String writable = unique("cw");
         assertThat(reply(
                         channel(),
                         c -> c.exchangeDeclare(
                                 unreadable, "fanout", false, true, Map.of("alternate-exchange", writable))))
-                .isEqualTo(refused("exchange", unreadable));
+                .isEqualTo(refused("read", "exchange", unreadable));
         channel().exchangeDeclare(name, "fanout", false, true, Map.of("alternate-exchange", writable));
         channel().exchangeDelete(name);
     }
@@ -189,14 +195,14 @@ class PermissionTest {
         assertThat(reply(
                         channel(),
                         c -> c.queueDeclare(name, false, true, false, Map.of("x-dead-letter-exchange", other))))
-                .isEqualTo(refused("exchange", other));
+                .isEqualTo(refused("write", "exchange", other));
         String unreadable = unique("cw");
         String writable = unique("cw");
         assertThat(reply(
                         channel(),
                         c -> c.queueDeclare(
                                 unreadable, false, true, false, Map.of("x-dead-letter-exchange", writable))))
-                .isEqualTo(refused("queue", unreadable));
+                .isEqualTo(refused("read", "queue", unreadable));
         channel().queueDeclare(name, false, true, false, Map.of("x-dead-letter-exchange", writable));
     }
 

@@ -563,8 +563,9 @@ class ManagementApiTest {
                 .expect(201);
         api.put("vhosts/" + vhost, "").expect(204);
         JsonNode document = api.get("vhosts/" + vhost).expect(200).json();
-        assertThat(document.path("description").asText()).isEqualTo("for a test");
-        assertThat(document.path("tags").path(0).asText()).isEqualTo("a");
+        // RabbitMQ clears both with the second request.
+        assertThat(document.path("description").asText()).isEqualTo(expected("for a test", ""));
+        assertThat(document.path("tags").path(0).asText()).isEqualTo(expected("a", ""));
         api.put("queues/" + vhost + "/q", "{}").expect(201);
         api.put("vhost-limits/" + vhost + "/max-queues", "{\"value\":7}").expect(204);
         assertThat(api.get("vhost-limits/" + vhost)
@@ -1067,16 +1068,11 @@ class ManagementApiTest {
                 JsonNode document = answer.has("items") ? answer.path("items").path(0) : answer;
                 assertThat(document.path("messages_persistent").asInt()).isEqualTo(persistent);
                 assertThat(document.path("message_bytes_persistent").asInt()).isEqualTo(bytes);
-                // RabbitMQ loads only the head of this queue from disk, and its listings omit the timestamp.
+                // RabbitMQ keeps only the head of this queue in memory.
                 assertThat(document.path("messages_ready_ram").asInt()).isEqualTo(expected(ready, 1));
                 assertThat(document.path("messages_unacknowledged_ram").asInt()).isEqualTo(unacknowledged);
                 JsonNode head = document.path("head_message_timestamp");
-                if (Api.isRabbitMq() && answer.has("items")) {
-                    assertThat(head.isMissingNode()).isTrue();
-                } else {
-                    assertThat(head.isNull() ? null : Long.valueOf(head.asLong()))
-                            .isEqualTo(timestamp);
-                }
+                assertThat(head.isNull() ? null : Long.valueOf(head.asLong())).isEqualTo(timestamp);
             });
         }
     }
