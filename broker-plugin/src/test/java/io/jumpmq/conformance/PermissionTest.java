@@ -1,9 +1,9 @@
 package io.jumpmq.conformance;
 
-import static io.jumpmq.conformance.TestedBroker.expected;
 import static io.jumpmq.conformance.BrokerUnderTest.bytes;
 import static io.jumpmq.conformance.BrokerUnderTest.reply;
 import static io.jumpmq.conformance.BrokerUnderTest.unique;
+import static io.jumpmq.conformance.TestedBroker.expected;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -83,8 +83,7 @@ class PermissionTest {
     }
 
     private static String refused(String permission, String kind, String name) {
-        return refusedAccessTo(permission) + kind + " '" + name
-                + "' in vhost '/' refused for user 'limited'";
+        return refusedAccessTo(permission) + kind + " '" + name + "' in vhost '/' refused for user 'limited'";
     }
 
     @Test
@@ -106,7 +105,8 @@ class PermissionTest {
         assertThat(reply(channel(), c -> c.queueDeclare(name, false, true, false, null)))
                 .isEqualTo(refused("configure", "queue", name));
         assertThat(reply(channel(), c -> c.queueDelete(name))).isEqualTo(refused("configure", "queue", name));
-        assertThat(reply(channel(), c -> c.exchangeDeclare(name, "fanout"))).isEqualTo(refused("configure", "exchange", name));
+        assertThat(reply(channel(), c -> c.exchangeDeclare(name, "fanout")))
+                .isEqualTo(refused("configure", "exchange", name));
         assertThat(reply(channel(), c -> c.exchangeDelete(name))).isEqualTo(refused("configure", "exchange", name));
         assertThat(reply(channel(), c -> c.queueDeclare("", false, true, false, null)))
                 .startsWith(refusedAccessTo("configure") + "queue 'amq.gen-");
@@ -145,7 +145,8 @@ class PermissionTest {
         String queue = queue("cr");
         String exchange = exchange("crw");
         assertThat(reply(channel(), c -> c.queueBind(queue, exchange, ""))).isEqualTo(refused("write", "queue", queue));
-        assertThat(reply(channel(), c -> c.queueUnbind(queue, exchange, ""))).isEqualTo(refused("write", "queue", queue));
+        assertThat(reply(channel(), c -> c.queueUnbind(queue, exchange, "")))
+                .isEqualTo(refused("write", "queue", queue));
         String writable = queue("cw");
         String unreadable = exchange("cw");
         assertThat(reply(channel(), c -> c.queueBind(writable, unreadable, "")))
