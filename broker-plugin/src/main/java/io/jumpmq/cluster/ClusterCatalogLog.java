@@ -87,9 +87,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         CompletableFuture<List<String>> awaitApplied(long index, long millis);
 
         /** See {@link AppliedWaits#propagation}. */
-        default CompletableFuture<?> awaitPropagation(long index) {
-            return awaitApplied(index, AppliedWaits.PROPAGATION_MILLIS);
-        }
+        CompletableFuture<?> awaitPropagation(long index);
     }
 
     ClusterCatalogLog(Loop loop, Incarnation self, CatalogRecorder recorder) {

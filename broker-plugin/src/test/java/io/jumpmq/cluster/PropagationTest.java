@@ -131,6 +131,21 @@ class PropagationTest {
     }
 
     @Test
+    void stalledNodeDelaysOnlyTheFirstAnswerAndIsAwaitedAgainWhenItIsBack() {
+        stallThird();
+        millisUntil(administer(follower, "first", FieldTable.EMPTY));
+        assertThat(millisUntil(administer(follower, "second", FieldTable.EMPTY)))
+                .isLessThan(300);
+        for (ClusteredNode other : List.of(leader, follower)) {
+            cluster.network().heal(third.place(), other.place());
+            cluster.network().heal(other.place(), third.place());
+        }
+        cluster.run(10_000);
+        stallThird();
+        assertThat(millisUntil(administer(follower, "third", FieldTable.EMPTY))).isBetween(800L, 1_000L);
+    }
+
+    @Test
     void awaitSelfDoesNotWaitForOtherNodes() {
         stallThird();
         assertThat(millisUntil(administer(follower, "q", FieldTable.of(Map.of("x-await", "self")))))
