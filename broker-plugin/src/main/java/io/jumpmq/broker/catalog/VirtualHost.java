@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +30,8 @@ public final class VirtualHost {
     private volatile Change.VhostCreated created;
     private volatile VhostLimits limits = VhostLimits.NONE;
     private volatile String tracedBy = "";
-    private final Map<String, Policy> policies = new ConcurrentHashMap<>();
-    private final Map<String, Policy> operatorPolicies = new ConcurrentHashMap<>();
+    private final Map<String, Policy> policies = new ConcurrentSkipListMap<>();
+    private final Map<String, Policy> operatorPolicies = new ConcurrentSkipListMap<>();
     final Map<String, ExchangeRecord> exchanges = new ConcurrentHashMap<>();
     final Map<String, QueueRecord> queues = new ConcurrentHashMap<>();
 
@@ -92,7 +93,7 @@ public final class VirtualHost {
         limits = newLimits;
     }
 
-    /** All policies, the operators' among them. */
+    /** All policies: the users' by name, then the operators' by name, so that every node writes the same snapshot. */
     public List<Policy> policies() {
         List<Policy> all = new ArrayList<>(policies.values());
         all.addAll(operatorPolicies.values());
