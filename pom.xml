@@ -63,7 +63,7 @@
     <junit.version>6.1.3</junit.version>
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <microraft.version>0.7</microraft.version>
+    <microraft.version>0.9</microraft.version>
     <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>

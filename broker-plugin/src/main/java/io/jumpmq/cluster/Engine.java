@@ -7,6 +7,7 @@ import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
+import io.microraft.exception.RaftNodeFatalException;
 import io.microraft.executor.RaftNodeExecutor;
 import io.microraft.impl.RaftNodeImpl;
 import io.microraft.impl.log.RaftLog;
@@ -132,17 +133,20 @@ final class Engine implements RaftNodeExecutor, Transport {
                 .setExecutor(this)
                 .setTransport(this)
                 .setStateMachine(parts.machine)
-                .setStore(new FailStopStore(parts.store, this::stop))
-                .setRaftNodeReportListener(report -> {
-                    if (report.getReason() == RaftNodeReport.RaftNodeReportReason.ROLE_CHANGE) {
-                        parts.changed.run();
-                    }
-                })
+                .setStore(parts.store)
+                .setRaftNodeReportListener(report -> reported(report, parts.changed))
                 .setRandom(parts.random)
                 .setClock(new LoopClock());
         beginning.accept(builder);
         this.node = (RaftNodeImpl) builder.build();
         this.guard = new EngineGuard(node);
+    }
+
+    private void reported(RaftNodeReport report, Runnable leaderChanged) {
+        guard.reported(report);
+        if (report.getReason() == RaftNodeReport.RaftNodeReportReason.ROLE_CHANGE) {
+            leaderChanged.run();
+        }
     }
 
     /** One that goes on where its store has it. */
@@ -169,7 +173,7 @@ final class Engine implements RaftNodeExecutor, Transport {
         tasks.clear();
     }
 
-    /** Whether it takes part: it ends by itself when it learns that it is no member any more. */
+    /** Whether it takes part: it ends by itself when it learns that it is no member any more, or when its store fails. */
     boolean isRunning() {
         return !stopped && !RaftNodeStatus.isTerminal(node.getStatus());
     }
@@ -319,9 +323,11 @@ final class Engine implements RaftNodeExecutor, Transport {
     }
 
     /** Not every task of the engine's catches what it throws. */
-    private static void run(Runnable task) {
+    private void run(Runnable task) {
         try {
             task.run();
+        } catch (RaftNodeFatalException e) {
+            node.failNode(e); // The engine has done so itself, unless the guard made the call that failed.
         } catch (RuntimeException | AssertionError e) {
             LOG.warn("The consensus engine has failed to do something, and goes on", e);
         }

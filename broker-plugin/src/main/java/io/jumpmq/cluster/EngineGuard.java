@@ -7,19 +7,19 @@ import io.microraft.impl.log.RaftLog;
 import io.microraft.impl.state.FollowerState;
 import io.microraft.impl.state.LeaderState;
 import io.microraft.impl.task.FlushTask;
-import io.microraft.model.impl.message.DefaultAppendEntriesRequestOrBuilder;
 import io.microraft.model.impl.message.DefaultAppendEntriesSuccessResponseOrBuilder;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.AppendEntriesSuccessResponse;
-import io.microraft.model.message.InstallSnapshotRequest;
 import io.microraft.model.message.InstallSnapshotResponse;
 import io.microraft.model.message.PreVoteRequest;
 import io.microraft.model.message.PreVoteResponse;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.model.message.VoteRequest;
 import io.microraft.model.message.VoteResponse;
+import io.microraft.report.RaftNodeReport;
+import io.microraft.report.RaftNodeReport.RaftNodeReportReason;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,17 +31,15 @@ import org.slf4j.LoggerFactory;
  * Stands between a node's engine and the network, for what the engine gets wrong by itself.
  *
  * <ul>
- *   <li>It takes an append response that was sent in an earlier term for one of now: it counts entries that the sender has
- *       lost since, and takes reads for confirmed that are not. Such responses go no further.
- *   <li>An append request whose previous entry lies at or before the node's snapshot fails for ever when uncommitted entries
- *       follow the snapshot. All up to the snapshot is committed, and so the same on both: the request is handed over as
- *       one without a previous entry, with what comes after the snapshot, and the response is put right.
+ *   <li>A follower acknowledges its commit index when a request starts below it, even beyond the request's last entry. A leader whose log was
+ *       restored from an earlier copy would count entries that differ. So a response acknowledges no more than its request covered.
+ *   <li>A former leader still serves a request for a snapshot chunk from an earlier term, and the requester would combine that chunk with
+ *       those of the current leader. Such requests are dropped.
+ *   <li>A snapshot can move the start of the log backwards: see {@link EngineLogHead}.
  *   <li>With an even number of voters it commits what half of them have. That may be lost when members change, for a later
  *       leader needs the majority of other members. So a follower's response shows no more than what a majority has.
  *   <li>A node that is behind in terms and ahead in its log is refused before it votes, and does not take the later term
  *       over; nobody ever leads. It is moved to that term.
- *   <li>A candidacy that ends because the leader of the same term is heard again is not forgotten, and the node never stands
- *       again in that term. It is made to forget.
  *   <li>A node that is no voter counts its own vote when it asks for others. It does not ask.
  *   <li>A node that has just voted knows no leader yet, and stands itself if its heartbeat falls into that moment: the one that was elected
  *       loses the lead again. It gives him the time of an election.
@@ -53,14 +51,18 @@ class EngineGuard {
 
     private final RaftEndpoint self;
     private final RaftNodeImpl engine;
+    private final EngineLogHead logHead;
     private final Map<RaftEndpoint, Long> acked = new HashMap<>();
     private int ackedTerm;
     private long votedMillis;
-    private long skipped;
+
+    /** The last index that the append request being handled covers. */
+    private long coveredIndex = Long.MAX_VALUE;
 
     EngineGuard(RaftNode engine) {
         this.engine = (RaftNodeImpl) engine;
         this.self = engine.getLocalEndpoint();
+        this.logHead = new EngineLogHead(log());
     }
 
     private RaftLog log() {
@@ -69,23 +71,19 @@ class EngineGuard {
 
     /** What to hand to the engine, if anything. It has to be dealt with before the next is asked for. */
     @Nullable RaftMessage incoming(RaftMessage message) {
-        skipped = 0;
-        if (isLate(message)) {
+        coveredIndex = message instanceof AppendEntriesRequest request ? coveredBy(request) : Long.MAX_VALUE;
+        if (message instanceof InstallSnapshotResponse chunkRequest && isStale(chunkRequest)) {
             return null;
-        }
-        if (isFromLeader(message)) {
-            endCandidacy(message.getTerm());
         }
         if (message instanceof PreVoteResponse response) {
             learnTerm(response);
         }
-        if (message instanceof AppendEntriesFailureResponse response) {
+        if (message instanceof AppendEntriesFailureResponse response && response.getTerm() == term()) {
             beginAnewWith(response);
         }
-        if (message instanceof AppendEntriesRequest request && startsBeforeSnapshot(request)) {
-            return afterSnapshot(request);
-        }
-        if (message instanceof AppendEntriesSuccessResponse response && hasEvenVoters()) {
+        if (message instanceof AppendEntriesSuccessResponse response
+                && response.getTerm() == term()
+                && hasEvenVoters()) {
             return withMajorityIndex(response);
         }
         return message;
@@ -99,10 +97,22 @@ class EngineGuard {
         if ((asksForVote(message) && !isVoter()) || (message instanceof PreVoteRequest && hasJustVoted())) {
             return null;
         }
-        if (message instanceof AppendEntriesSuccessResponse response && skipped > 0) {
-            return withLastIndex(response, response.getLastLogIndex() + skipped);
+        if (message instanceof AppendEntriesSuccessResponse response && response.getLastLogIndex() > coveredIndex) {
+            return withLastIndex(response, coveredIndex);
         }
         return message;
+    }
+
+    /** To be called with each report of the engine. */
+    void reported(RaftNodeReport report) {
+        if (report.getReason() == RaftNodeReportReason.TAKE_SNAPSHOT
+                || report.getReason() == RaftNodeReportReason.INSTALL_SNAPSHOT) {
+            logHead.keep();
+        }
+    }
+
+    private static long coveredBy(AppendEntriesRequest request) {
+        return request.getPreviousLogIndex() + request.getLogEntries().size();
     }
 
     private long nowMillis() {
@@ -119,19 +129,8 @@ class EngineGuard {
         return engine.getTerm().getTerm();
     }
 
-    boolean isLate(RaftMessage message) {
-        return isAppendResponse(message) && message.getTerm() < term();
-    }
-
-    private static boolean isFromLeader(RaftMessage message) {
-        return message instanceof AppendEntriesRequest
-                || (message instanceof InstallSnapshotRequest request && request.isSenderLeader());
-    }
-
-    void endCandidacy(int leaderTerm) {
-        if (leaderTerm == term() && engine.state().preCandidateState() != null) {
-            engine.toFollower(leaderTerm);
-        }
+    boolean isStale(InstallSnapshotResponse chunkRequest) {
+        return chunkRequest.getTerm() < term();
     }
 
     /** A refusal for any other reason comes with the term that was asked for, which is one more than this node's. */
@@ -186,38 +185,6 @@ class EngineGuard {
 
     boolean isVoter() {
         return engine.getEffectiveMembers().getVotingMembers().contains(self);
-    }
-
-    private static boolean isAppendResponse(RaftMessage message) {
-        return message instanceof AppendEntriesSuccessResponse
-                || message instanceof AppendEntriesFailureResponse
-                || message instanceof InstallSnapshotResponse;
-    }
-
-    boolean startsBeforeSnapshot(AppendEntriesRequest request) {
-        return log().snapshotIndex() > 0
-                && request.getPreviousLogIndex() <= log().snapshotIndex()
-                && request.getPreviousLogIndex() < log().lastLogOrSnapshotIndex();
-    }
-
-    /** Commits nothing: the next request does. */
-    private AppendEntriesRequest afterSnapshot(AppendEntriesRequest request) {
-        long snapshot = log().snapshotIndex();
-        List<LogEntry> later = request.getLogEntries().stream()
-                .filter(entry -> entry.getIndex() > snapshot)
-                .toList();
-        skipped = request.getPreviousLogIndex() + request.getLogEntries().size() - later.size();
-        return new DefaultAppendEntriesRequestOrBuilder()
-                .setGroupId(request.getGroupId())
-                .setSender(request.getSender())
-                .setTerm(request.getTerm())
-                .setPreviousLogIndex(0)
-                .setPreviousLogTerm(0)
-                .setCommitIndex(0)
-                .setLogEntries(later)
-                .setQuerySequenceNumber(request.getQuerySequenceNumber())
-                .setFlowControlSequenceNumber(request.getFlowControlSequenceNumber())
-                .build();
     }
 
     private static AppendEntriesSuccessResponse withLastIndex(AppendEntriesSuccessResponse response, long index) {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * A node's part in agreeing with others: its vote, the log and the snapshot in front of it, all in one file. A new snapshot begins the next
  * file, with what still counts. Called by the engine, on its thread.
  *
- * <p>A call that fails ends the node, for the engine would go on as if it had not.
+ * <p>A call that fails ends the node.
  */
 public final class DiskRaftStore implements RaftStore {
     private static final byte[] NOTHING = {};
@@ -260,11 +260,13 @@ public final class DiskRaftStore implements RaftStore {
                 part.getSnapshotChunkCount());
     }
 
+    /** When the engine installs a snapshot, it also truncates entries that the snapshot has replaced here. */
     @Override
     public void truncateLogEntriesFrom(long index) throws IOException {
+        long first = Math.max(index, snapshotIndex + 1);
         run(() -> {
-            entries.tailMap(index).clear();
-            append(List.of(Records.payload(Records.GIVEN_UP, NOTHING, index)));
+            entries.tailMap(first).clear();
+            append(List.of(Records.payload(Records.GIVEN_UP, NOTHING, first)));
         });
     }
 
@@ -345,7 +347,12 @@ public final class DiskRaftStore implements RaftStore {
 
     /** Goes on behind a new snapshot. */
     private void takeUp(Collection<SnapshotChunk> snapshot) throws IOException {
-        snapshotIndex = snapshot.iterator().next().getIndex();
+        SnapshotChunk first = snapshot.iterator().next();
+        snapshotIndex = first.getIndex();
+        LogEntry replaced = entries.get(snapshotIndex);
+        if (replaced != null && replaced.getTerm() != first.getTerm()) {
+            entries.clear(); // They conflict with the snapshot, and a crash may come before the engine truncates them.
+        }
         entries.headMap(snapshotIndex, true).clear();
         RaftLogFile before = log;
         makeSpare();

@@ -36,9 +36,13 @@ final class ClusterOfBrokers {
     private int failedWrites;
 
     ClusterOfBrokers(SplittableRandom random, Set<Flaw> flaws) {
+        this(random, flaws, 5 + random.nextInt(60));
+    }
+
+    ClusterOfBrokers(SplittableRandom random, Set<Flaw> flaws, int commitsPerSnapshot) {
         this.random = random;
         this.flaws = flaws;
-        this.commitsPerSnapshot = 5 + random.nextInt(60);
+        this.commitsPerSnapshot = commitsPerSnapshot;
         this.simulation = Simulation.anyOrder(random.split(), 1_700_000_000_000L);
         this.network = new SimulatedNetwork(simulation, random.split());
         this.links = new SimulatedLinks(simulation, network, random.split());

@@ -52,6 +52,7 @@ final class ClusterStory {
     private static final String RING = "ring";
     private static final List<String> QUEUES = List.of("a", "b", "c", "d", "e");
     private static final int MAX_NODES = 5;
+    private static final int MAX_ENTRY_BYTES = 200 << 10;
 
     private record Operation(String mark, long askedMillis, CompletableFuture<List<Change>> answer) {}
 
@@ -333,7 +334,7 @@ final class ClusterStory {
         Broker broker = node.broker().broker();
         String queue = QUEUES.get(random.nextInt(QUEUES.size()));
         int weight = 1 + random.nextInt(50);
-        switch (random.nextInt(15)) {
+        switch (random.nextInt(16)) {
             case 0, 1, 2 -> ask(node, declare(queue, broker.operator(), false));
             case 3 ->
                 ask(
@@ -373,6 +374,11 @@ final class ClusterStory {
                                 broker.operator()));
             case 8 -> ask(node, bindTo("amq.fanout", queue, broker), bindTo("amq.direct", queue, broker));
             case 9, 10 -> askEach(node, queue, weight);
+            case 11 -> // A few of these make each node take a snapshot by size, at an index of its own.
+                ask(
+                        node,
+                        new Command.SetGlobalParameter("large", "x".repeat(random.nextInt(MAX_ENTRY_BYTES))),
+                        new Command.ClearGlobalParameter("large"));
             default -> ask(node, bind(queue, weight, broker.operator()));
         }
     }

@@ -24,23 +24,29 @@ final class CommandLog implements StateMachine {
 
     private record Chunk(List<Command> commands) {}
 
-    private static final int CHUNK = 16;
-
     private final NodeName node;
     private final Set<Flaw> flaws;
     private final SimulatedRaftStore store;
     private final RaftInvariants invariants;
+    private final Runnable onEntry;
     private final List<Command> commands = new ArrayList<>();
     private final List<Long> digests = new ArrayList<>(List.of(0L));
     private final Map<Command, Integer> positions = new HashMap<>();
     private @Nullable Command overtaken;
     private long newTerms;
+    private int entriesSinceSnapshot;
 
-    CommandLog(NodeName node, SimulatedRaftStore store, RaftInvariants invariants, Set<Flaw> flaws) {
+    CommandLog(NodeName node, SimulatedRaftStore store, RaftInvariants invariants, Set<Flaw> flaws, Runnable onEntry) {
+        this.onEntry = onEntry;
         this.node = node;
         this.store = store;
         this.invariants = invariants;
         this.flaws = flaws;
+    }
+
+    /** The size of the log that the next snapshot replaces. */
+    int entriesSinceSnapshot() {
+        return entriesSinceSnapshot;
     }
 
     Content content() {
@@ -66,6 +72,8 @@ final class CommandLog implements StateMachine {
             return content();
         }
         invariants.applied(node, index, store, operation);
+        entriesSinceSnapshot++;
+        onEntry.run();
         return operation instanceof Command command ? apply(command) : content();
     }
 
@@ -94,15 +102,19 @@ final class CommandLog implements StateMachine {
         return commands.size() - 1;
     }
 
+    /** Each node cuts its chunks elsewhere, so a snapshot that combines the chunks of two nodes is wrong. */
     @Override
     public void takeSnapshot(long index, Consumer<Object> chunks) {
-        for (int from = 0; from == 0 || from < commands.size(); from += CHUNK) {
-            chunks.accept(new Chunk(List.copyOf(commands.subList(from, Math.min(from + CHUNK, commands.size())))));
+        entriesSinceSnapshot = 0;
+        int chunkSize = 16 + Math.floorMod(node.name().hashCode(), 8);
+        for (int from = 0; from == 0 || from < commands.size(); from += chunkSize) {
+            chunks.accept(new Chunk(List.copyOf(commands.subList(from, Math.min(from + chunkSize, commands.size())))));
         }
     }
 
     @Override
     public void installSnapshot(long index, List<Object> chunks) {
+        entriesSinceSnapshot = 0;
         commands.clear();
         positions.clear();
         digests.subList(1, digests.size()).clear();

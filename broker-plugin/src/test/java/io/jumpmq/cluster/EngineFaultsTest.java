@@ -4,25 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.microraft.MembershipChangeMode;
+import io.microraft.impl.log.SnapshotChunkCollector;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The shortest stories known of what the engine gets wrong by itself, each of them told with the precaution as well. */
+/**
+ * The shortest known scenarios of the engine's safety faults. Where the guard prevents one, it runs with and without that precaution;
+ * the others are fixed in MicroRaft 0.9 and must stay so.
+ */
 class EngineFaultsTest {
     private static final SimulatedNetwork.Kind WAITING = new SimulatedNetwork.Kind(true, true);
 
     @Test
-    void aResponseOfAnEarlierTermIsCountedUnlessItIsHeldBack() {
-        assertThatThrownBy(() -> responseOfAnEarlierTerm(EnumSet.of(Flaw.LATE_RESPONSES)))
-                .hasMessageContaining("lacks entry");
-        responseOfAnEarlierTerm(Flaw.none());
-    }
-
-    private static void responseOfAnEarlierTerm(Set<Flaw> flaws) {
-        SimulatedCluster cluster = new SimulatedCluster(5, 1000, new SplittableRandom(1), WAITING, flaws);
+    void responseOfAnEarlierTermIsNotCounted() {
+        SimulatedCluster cluster = new SimulatedCluster(5, 1000, new SplittableRandom(1), WAITING, Flaw.none());
         SimulatedNode first = cluster.awaitLeader();
         List<SimulatedNode> others =
                 cluster.nodes().stream().filter(node -> node != first).toList();
@@ -126,21 +124,14 @@ class EngineFaultsTest {
     }
 
     @Test
-    void aFollowerAnswersForWhatItCouldNotFlushUnlessItStops() {
-        assertThatThrownBy(() -> failedFlushes(EnumSet.of(Flaw.LIFE_AFTER_FAILURE)))
-                .hasMessageContaining("lacks entry");
-        failedFlushes(Flaw.none());
-    }
-
-    /** A power loss takes what is not flushed with it, or leaves it. */
-    private static void failedFlushes(Set<Flaw> flaws) {
-        for (long seed = 1; seed <= 20; seed++) {
-            failedFlush(seed, flaws);
+    void followerDoesNotAcknowledgeWhatItCouldNotFlush() {
+        for (long seed = 1; seed <= 20; seed++) { // A power loss takes what is not flushed with it, or leaves it.
+            failedFlush(seed);
         }
     }
 
-    private static void failedFlush(long seed, Set<Flaw> flaws) {
-        SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(seed), WAITING, flaws);
+    private static void failedFlush(long seed) {
+        SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(seed), WAITING, Flaw.none());
         SimulatedNode leader = cluster.awaitLeader();
         List<SimulatedNode> others =
                 cluster.nodes().stream().filter(node -> node != leader).toList();
@@ -149,13 +140,12 @@ class EngineFaultsTest {
 
         // An entry is written, the flush fails, and the leader sends it again.
         cluster.network().isolate(others.get(1).name());
-        failing.failAfter(1);
+        failing.store().failOnceAfter(1);
         append(leader, 1, 1);
         cluster.run(2000);
-        if (!failing.isUp()) {
-            failing.start();
-            cluster.run(2000);
-        }
+        assertThat(failing.isUp()).isFalse();
+        failing.start();
+        cluster.run(2000);
         failing.crash();
         failing.start();
 
@@ -165,13 +155,8 @@ class EngineFaultsTest {
     }
 
     @Test
-    void aReadThatJoinsAnotherMissesWhatCameBetweenThem() {
-        assertThatThrownBy(() -> joinedRead(EnumSet.of(Flaw.SHARED_READS))).hasMessageContaining("a read finds");
-        joinedRead(Flaw.none());
-    }
-
-    private static void joinedRead(Set<Flaw> flaws) {
-        SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), WAITING, flaws);
+    void readThatFollowsAnotherSeesWhatCameBetweenThem() {
+        SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), WAITING, Flaw.none());
         History history = new History(cluster.invariants());
         SimulatedNode first = cluster.awaitLeader();
         List<SimulatedNode> others =
@@ -193,6 +178,48 @@ class EngineFaultsTest {
         first.read(history.reader());
         cluster.network().mend(others.get(1).name(), first.name());
         cluster.run(100);
+    }
+
+    @Test
+    void chunksOfTwoLeadersAreCombinedUnlessStaleRequestsAreDropped() {
+        assertThat(installsWholeSnapshot(EnumSet.of(Flaw.STALE_CHUNK_REQUESTS))).isFalse();
+        assertThat(installsWholeSnapshot(Flaw.none())).isTrue();
+    }
+
+    private static boolean installsWholeSnapshot(Set<Flaw> flaws) {
+        SimulatedCluster cluster = new SimulatedCluster(3, 30, new SplittableRandom(1), WAITING, flaws);
+        SimulatedNode first = cluster.nodes().get(0);
+        SimulatedNode second = cluster.nodes().get(1);
+        SimulatedNode behind = cluster.nodes().get(2);
+        cluster.awaitLeader().transferLeadership(first.name());
+        cluster.await(node -> node == first && node.isLeader());
+        cluster.run(1500);
+        behind.kill();
+        append(first, 1, 35);
+        cluster.run(3000);
+
+        // The node that is behind asks the first leader for a chunk, and the request is delayed.
+        cluster.network().cut(behind.name(), first.name());
+        behind.start();
+        cluster.await(node -> node == behind && collectsInTermOf(node, first));
+
+        // It arrives when the second leader has begun to send the same snapshot.
+        first.transferLeadership(second.name());
+        cluster.await(node -> node == second && node.isLeader());
+        cluster.await(node -> node == behind && collectsInTermOf(node, second));
+        cluster.network().cut(behind.name(), second.name());
+        cluster.network().mend(behind.name(), first.name());
+        cluster.run(100);
+        cluster.network().mend();
+        cluster.run(10_000);
+        assertThat(behind.state().commitIndex()).isEqualTo(second.state().commitIndex());
+        return behind.commands().content().equals(second.commands().content());
+    }
+
+    private static boolean collectsInTermOf(SimulatedNode node, SimulatedNode leader) {
+        SnapshotChunkCollector collector = node.state().snapshotChunkCollector();
+        return collector != null
+                && collector.getTransferTerm() == leader.state().term();
     }
 
     private static void append(SimulatedNode node, int client, int count) {

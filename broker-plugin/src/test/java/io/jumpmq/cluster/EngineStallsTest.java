@@ -1,8 +1,10 @@
 package io.jumpmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.microraft.MembershipChangeMode;
+import io.microraft.exception.RaftStoreException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -15,13 +17,7 @@ class EngineStallsTest {
 
     @Test
     void whatFollowsASnapshotUncommittedIsReplaced() {
-        assertThat(uncommittedAfterSnapshot(EnumSet.of(Flaw.REQUESTS_BEFORE_SNAPSHOT)))
-                .isFalse();
-        assertThat(uncommittedAfterSnapshot(Flaw.none())).isTrue();
-    }
-
-    private static boolean uncommittedAfterSnapshot(Set<Flaw> flaws) {
-        SimulatedCluster cluster = new SimulatedCluster(3, 10, new SplittableRandom(1), LOSING, flaws);
+        SimulatedCluster cluster = new SimulatedCluster(3, 10, new SplittableRandom(1), LOSING, Flaw.none());
         SimulatedNode first = cluster.awaitLeader();
         List<SimulatedNode> others = others(cluster, first);
         for (int i = 0; i < 9; i++) {
@@ -35,7 +31,42 @@ class EngineStallsTest {
         SimulatedNode second = cluster.await(node -> others.contains(node) && node.isLeader());
         others.stream().filter(node -> node != second).forEach(SimulatedNode::crash);
         cluster.network().mend();
-        return takesCommands(cluster);
+        assertThat(takesCommands(cluster)).isTrue();
+    }
+
+    @Test
+    void nodeJoinsALeaderWhoseSnapshotsAreCloseTogether() {
+        assertThatThrownBy(() -> joinsAfterCloseSnapshots(EnumSet.of(Flaw.LOG_HEAD_MOVES_BACK)))
+                .hasMessageContaining("which it has removed");
+        assertThat(joinsAfterCloseSnapshots(Flaw.none())).isTrue();
+    }
+
+    private static boolean joinsAfterCloseSnapshots(Set<Flaw> flaws) {
+        SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), LOSING, flaws);
+        cluster.nodes().forEach(node -> node.limitLog(5));
+        SimulatedNode first = cluster.awaitLeader();
+        SimulatedNode second = others(cluster, first).get(0);
+
+        // A restart leaves the node no entries before its snapshot; its next snapshot would keep a hundred.
+        appendSlowly(cluster, first, 1, 10);
+        second.start();
+        appendSlowly(cluster, first, 2, 10);
+        first.transferLeadership(second.name());
+        cluster.await(node -> node == second && node.isLeader());
+        cluster.run(500);
+
+        SimulatedNode joining = cluster.addNode();
+        joining.start();
+        second.change(joining.name(), MembershipChangeMode.ADD_LEARNER);
+        cluster.run(30_000);
+        return joining.commands().content().size() == 20;
+    }
+
+    private static void appendSlowly(SimulatedCluster cluster, SimulatedNode leader, int client, int count) {
+        for (int i = 0; i < count; i++) {
+            leader.append(new Command(client, i), Answer.ignored());
+            cluster.run(500);
+        }
     }
 
     @Test
@@ -73,12 +104,7 @@ class EngineStallsTest {
 
     @Test
     void aNodeThatOnceStoodInVainStandsAgain() {
-        assertThat(stoodInVain(EnumSet.of(Flaw.STALE_CANDIDACY))).isFalse();
-        assertThat(stoodInVain(Flaw.none())).isTrue();
-    }
-
-    private static boolean stoodInVain(Set<Flaw> flaws) {
-        SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), LOSING, flaws);
+        SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), LOSING, Flaw.none());
         SimulatedNode leader = cluster.awaitLeader();
         cluster.run(1500);
         for (SimulatedNode follower : others(cluster, leader)) {
@@ -89,7 +115,7 @@ class EngineStallsTest {
         }
         assertThat(leader.isLeader()).isTrue();
         leader.crash();
-        return takesCommands(cluster);
+        assertThat(takesCommands(cluster)).isTrue();
     }
 
     @Test
@@ -149,7 +175,7 @@ class EngineStallsTest {
         cluster.run(10_000);
         try {
             joining.start();
-        } catch (NullPointerException e) {
+        } catch (RaftStoreException e) {
             return false;
         }
         return true;

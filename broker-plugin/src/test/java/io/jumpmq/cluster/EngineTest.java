@@ -157,6 +157,23 @@ class EngineTest {
         assertThat(sent).hasSize(3);
     }
 
+    /** The leader would otherwise count this node for entries that it has never compared, or does not have. */
+    @Test
+    void followerAcknowledgesNoMoreThanTheRequestCovers() {
+        Engine engine = follower();
+        LogEntry second = new DefaultLogEntryOrBuilder()
+                .setIndex(2)
+                .setTerm(1)
+                .setOperation(new byte[1])
+                .build();
+        engine.receive(append(1, 0, List.of(ENTRY, second), 2));
+        engine.receive(append(2, 1, List.of(), 1));
+        engine.receive(append(2, 0, List.of(ENTRY), 1));
+        assertThat(sent)
+                .extracting(answer -> ((AppendEntriesSuccessResponse) answer).getLastLogIndex())
+                .containsExactly(0L, 2L, 1L, 1L);
+    }
+
     @Test
     void largeEntriesAreReasonForASnapshot() {
         Engine engine = follower();

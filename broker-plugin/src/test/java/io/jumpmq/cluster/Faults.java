@@ -22,6 +22,8 @@ final class Faults {
         POWER_LOSS,
         KILL,
         FAILED_WRITE,
+        FAILED_CALL,
+        LARGE_ENTRIES,
         START,
         CLOCK,
         TRANSFER,
@@ -31,6 +33,9 @@ final class Faults {
 
     private static final int MAX_NODES = 8;
     private static final int MAX_WEIGHT = 5;
+
+    /** With large entries, each node takes a snapshot by size after fewer entries than this. */
+    private static final int MAX_LOG_SIZE = 30;
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
@@ -89,11 +94,19 @@ final class Faults {
             case POWER_LOSS -> node.crash();
             case KILL -> node.kill();
             case FAILED_WRITE -> node.failAfter(random.nextInt(20));
+            case FAILED_CALL -> failOneCall(node);
+            case LARGE_ENTRIES -> cluster.nodes().forEach(each -> each.limitLog(random.nextInt(MAX_LOG_SIZE)));
             case START -> startStopped();
             case CLOCK -> node.jumpClock(random.nextInt(10_000));
             case TRANSFER -> handOver();
             case MEMBERS -> changeMembers();
             case FLOOD -> flood();
+        }
+    }
+
+    private void failOneCall(SimulatedNode node) {
+        if (node.isUp()) {
+            node.store().failOnceAfter(random.nextInt(20));
         }
     }
 

@@ -17,16 +17,12 @@ enum Flaw {
     FORGOTTEN_REQUESTS,
     /** Reads of whatever the node that is asked has applied. */
     STALE_READS,
-    /** Responses that a node sent in an earlier term reach the engine. */
-    LATE_RESPONSES,
-    /** A read may join another that waits for its quorum. */
-    SHARED_READS,
-    /** A node whose store has failed goes on. */
-    LIFE_AFTER_FAILURE,
     /** A leader may remove itself. */
     LEADER_LEAVES,
-    /** Append requests from before a snapshot reach the engine as they are. */
-    REQUESTS_BEFORE_SNAPSHOT,
+    /** A former leader serves requests for snapshot chunks that are from an earlier term. */
+    STALE_CHUNK_REQUESTS,
+    /** A snapshot may move the start of the log backwards. */
+    LOG_HEAD_MOVES_BACK,
     /** A node does not take over the later term that a refused candidacy tells it of. */
     FORGOTTEN_TERMS,
     /** A node asks for votes though it is no voter. */
@@ -35,8 +31,6 @@ enum Flaw {
     CHANGES_DURING_TRANSFER,
     /** Half of an even number of voters commits. */
     HALF_COMMITS,
-    /** A candidacy that a leader ended is not forgotten. */
-    STALE_CANDIDACY,
     /** Whether a node votes is restored from where the engine put it, whatever the snapshot says. */
     VOTER_BESIDE_SNAPSHOT;
 

@@ -1,9 +1,9 @@
 package io.jumpmq.cluster;
 
 import io.microraft.RaftNode;
-import io.microraft.model.message.AppendEntriesRequest;
+import io.microraft.model.message.InstallSnapshotResponse;
 import io.microraft.model.message.PreVoteResponse;
-import io.microraft.model.message.RaftMessage;
+import io.microraft.report.RaftNodeReport;
 import java.util.Set;
 
 /** A guard without some of its precautions, to see what they are good for. */
@@ -16,14 +16,14 @@ final class FlawedGuard extends EngineGuard {
     }
 
     @Override
-    boolean isLate(RaftMessage message) {
-        return !flaws.contains(Flaw.LATE_RESPONSES) && super.isLate(message);
+    boolean isStale(InstallSnapshotResponse chunkRequest) {
+        return !flaws.contains(Flaw.STALE_CHUNK_REQUESTS) && super.isStale(chunkRequest);
     }
 
     @Override
-    void endCandidacy(int leaderTerm) {
-        if (!flaws.contains(Flaw.STALE_CANDIDACY)) {
-            super.endCandidacy(leaderTerm);
+    void reported(RaftNodeReport report) {
+        if (!flaws.contains(Flaw.LOG_HEAD_MOVES_BACK)) {
+            super.reported(report);
         }
     }
 
@@ -37,11 +37,6 @@ final class FlawedGuard extends EngineGuard {
     @Override
     boolean isVoter() {
         return flaws.contains(Flaw.STRANGE_CANDIDATES) || super.isVoter();
-    }
-
-    @Override
-    boolean startsBeforeSnapshot(AppendEntriesRequest request) {
-        return !flaws.contains(Flaw.REQUESTS_BEFORE_SNAPSHOT) && super.startsBeforeSnapshot(request);
     }
 
     @Override

@@ -17,6 +17,7 @@ class FlawsTest {
         "OUT_OF_ORDER, 1",
         "FORGOTTEN_REQUESTS, 1",
         "STALE_READS, 1",
+        "LOG_HEAD_MOVES_BACK, 1",
     })
     void isFound(Flaw flaw, long firstSeed) {
         assertThatThrownBy(() -> {

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster;
 
+import io.microraft.impl.log.RaftLog;
 import io.microraft.model.groupop.UpdateRaftGroupMembersOp;
 import io.microraft.model.log.LogEntry;
 import java.util.HashMap;
@@ -91,6 +92,15 @@ final class RaftInvariants {
             return change.getEndpoint().equals(same.getEndpoint()) && change.getMode() == same.getMode();
         }
         return one == other || (one instanceof byte[] && Objects.deepEquals(one, other));
+    }
+
+    /** A leader whose log has a gap cannot bring a follower up to date from there. */
+    void tookSnapshot(NodeName node, RaftLog log) {
+        for (long index = log.snapshotIndex(); index > 0 && log.containsLogEntry(index); index--) {
+            if (log.getLogEntry(index) == null) {
+                violated(node + " claims entry " + index + ", which it has removed");
+            }
+        }
     }
 
     void truncated(NodeName node, LogEntry entry) {

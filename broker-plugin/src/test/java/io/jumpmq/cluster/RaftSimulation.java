@@ -22,7 +22,10 @@ final class RaftSimulation {
         SplittableRandom random = new SplittableRandom(seed);
         int founders = new int[] {1, 3, 3, 3, 5, 5}[random.nextInt(6)];
         SimulatedNetwork.Kind kind = new SimulatedNetwork.Kind(random.nextBoolean(), random.nextBoolean());
-        cluster = new SimulatedCluster(founders, 5 + random.nextInt(40), random.split(), kind, flaws);
+        // The engine keeps a tenth of this many entries before a snapshot: in the second case, more than lie between
+        // snapshots by size.
+        int commitsPerSnapshot = random.nextInt(3) > 0 ? 5 + random.nextInt(40) : 100 + random.nextInt(400);
+        cluster = new SimulatedCluster(founders, commitsPerSnapshot, random.split(), kind, flaws);
         history = new History(cluster.invariants());
         faults = new Faults(cluster, random.split());
         for (int i = 1; i <= CLIENTS; i++) {

@@ -8,7 +8,10 @@ import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
 import io.microraft.RaftRole;
+import io.microraft.exception.RaftNodeFatalException;
 import io.microraft.executor.RaftNodeExecutor;
+import io.microraft.impl.RaftNodeImpl;
+import io.microraft.impl.state.RaftState;
 import io.microraft.model.impl.message.DefaultAppendEntriesRequestOrBuilder;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.RaftMessage;
@@ -61,6 +64,7 @@ final class SimulatedNode {
     private final RaftConfig config;
     private final SimulatedRaftStore store;
     private long clockOffsetMillis;
+    private int maxLogSize = Integer.MAX_VALUE;
     private @Nullable Life life;
 
     SimulatedNode(
@@ -134,6 +138,11 @@ final class SimulatedNode {
         }
     }
 
+    /** From now on, the node also takes a snapshot when it has applied more than so many entries since its last, as {@link Engine#limitLog} does by bytes. */
+    void limitLog(int entries) {
+        maxLogSize = entries;
+    }
+
     void jumpClock(long millis) {
         clockOffsetMillis += millis;
     }
@@ -141,6 +150,11 @@ final class SimulatedNode {
     /** The engine of a node that is up. */
     RaftNode engine() {
         return running().node;
+    }
+
+    /** The engine's own state, for what its interface does not show. */
+    RaftState state() {
+        return running().node.state();
     }
 
     CommandLog commands() {
@@ -206,9 +220,8 @@ final class SimulatedNode {
     private final class Life implements RaftNodeExecutor, Transport {
         private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
         private final EngineGuard guard;
-        private final CommandLog commands = new CommandLog(name, store, invariants, flaws);
-        private final RaftNode node;
-        private CompletableFuture<?> reading = CompletableFuture.completedFuture(null);
+        private final CommandLog commands = new CommandLog(name, store, invariants, flaws, this::limitLog);
+        private final RaftNodeImpl node;
         private CompletableFuture<?> transfer = CompletableFuture.completedFuture(null);
         private RaftRole role = RaftRole.FOLLOWER;
         private boolean running;
@@ -229,7 +242,7 @@ final class SimulatedNode {
                     .ifPresentOrElse(
                             builder::setRestoredState,
                             () -> builder.setLocalEndpoint(name).setInitialGroupMembers(founders));
-            node = builder.build();
+            node = (RaftNodeImpl) builder.build();
             guard = new FlawedGuard(node, flaws);
         }
 
@@ -238,26 +251,33 @@ final class SimulatedNode {
             node.start();
         }
 
+        @SuppressWarnings("FutureReturnValueIgnored") // If there is none, the next entry asks again.
+        private void limitLog() {
+            if (commands.entriesSinceSnapshot() > maxLogSize) {
+                node.takeSnapshot();
+            }
+        }
+
         private void onReport(RaftNodeReport report) {
+            guard.reported(report);
+            if (report.getReason() == RaftNodeReport.RaftNodeReportReason.TAKE_SNAPSHOT) {
+                invariants.tookSnapshot(name, node.state().log());
+            }
             role = report.getRole();
             if (role == RaftRole.LEADER && report.getReason() == RaftNodeReport.RaftNodeReportReason.ROLE_CHANGE) {
                 invariants.elected(name, report.getTerm().getTerm(), store);
             }
         }
 
-        /** What half of the voters confirm may be too old, and so may be what a read finds that joins an earlier one. */
+        /** What half of the voters confirm may be too old. */
         void read(Answer<CommandLog.Content> answer) {
             int voters = node.getEffectiveMembers().getVotingMembers().size();
             if (flaws.contains(Flaw.STALE_READS)) {
                 tell(query(QueryPolicy.EVENTUAL_CONSISTENCY), answer);
             } else if (voters > 2 && voters % 2 == 0 && !flaws.contains(Flaw.HALF_COMMITS)) {
                 tell(node.replicate(CommandLog.Read.ALL), answer);
-            } else if (reading.isDone() || flaws.contains(Flaw.SHARED_READS)) {
-                CompletableFuture<Ordered<CommandLog.Content>> read = query(QueryPolicy.LINEARIZABLE);
-                reading = read;
-                tell(read, answer);
             } else {
-                answer.failed();
+                tell(query(QueryPolicy.LINEARIZABLE), answer);
             }
         }
 
@@ -313,6 +333,8 @@ final class SimulatedNode {
         private void runEngine(Runnable task) {
             try {
                 task.run();
+            } catch (RaftNodeFatalException e) {
+                node.failNode(e);
             } catch (RuntimeException | AssertionError e) {
                 invariants.engineFailed(e);
             }

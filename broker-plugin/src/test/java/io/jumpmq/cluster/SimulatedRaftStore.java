@@ -51,7 +51,7 @@ final class SimulatedRaftStore implements RaftStore {
     private Runnable onFailure = () -> {};
     private Runnable onAppend = () -> {};
 
-    /** Calls that go well before one fails, of which the node takes no notice. */
+    /** Calls that succeed before a single one fails, which only the engine sees. */
     private int callsUntilFailure = Integer.MAX_VALUE;
 
     SimulatedRaftStore(RaftInvariants invariants, NodeName node, Set<Flaw> flaws) {
@@ -62,17 +62,19 @@ final class SimulatedRaftStore implements RaftStore {
 
     /** A change of the disk fails after so many, and so do all that follow. */
     void failAfter(int changes, Runnable consequence) {
-        if (flaws.contains(Flaw.LIFE_AFTER_FAILURE)) {
-            callsUntilFailure = changes;
-        } else {
-            onFailure = consequence;
-            disk.failAfter(changes);
-        }
+        onFailure = consequence;
+        disk.failAfter(changes);
+    }
+
+    /** A single call fails after so many; the disk stays intact, and it is up to the engine to stop. */
+    void failOnceAfter(int calls) {
+        callsUntilFailure = calls;
     }
 
     /** What was to fail does not. */
     void heal() {
         failAfter(Integer.MAX_VALUE, () -> {});
+        failOnceAfter(Integer.MAX_VALUE);
     }
 
     /** The power goes: of what was not flushed anything may be there. */
@@ -83,6 +85,7 @@ final class SimulatedRaftStore implements RaftStore {
     /** The process has ended: what it wrote is there. */
     void close() {
         disk.kill();
+        failOnceAfter(Integer.MAX_VALUE);
     }
 
     /** What a start finds, unless there never was one that got as far as writing who it is. */
@@ -222,17 +225,30 @@ final class SimulatedRaftStore implements RaftStore {
         there.add(chunk.getSnapshotChunkIndex());
         if (there.size() == chunk.getSnapshotChunkCount()) {
             snapshotIndex = Math.max(snapshotIndex, chunk.getIndex());
+            if (termOf(chunk.getIndex()) != chunk.getTerm()) { // The store drops a log that conflicts with a snapshot.
+                requireUncommitted(snapshotIndex + 1);
+                forgetFrom(snapshotIndex + 1);
+            }
             isSnapshotWhole = true;
         }
     }
 
     @Override
     public void truncateLogEntriesFrom(long index) throws IOException {
-        entries.tailMap(index).values().forEach(entry -> invariants.truncated(node, entry));
+        long first = Math.max(index, snapshotIndex + 1); // The snapshot keeps what the entries before it did.
+        requireUncommitted(first);
         call();
         store.truncateLogEntriesFrom(index);
-        flushedIndex = Math.min(flushedIndex, index - 1);
-        entries.tailMap(index).clear();
+        forgetFrom(first);
+    }
+
+    private void requireUncommitted(long first) {
+        entries.tailMap(first).values().forEach(entry -> invariants.truncated(node, entry));
+    }
+
+    private void forgetFrom(long first) {
+        flushedIndex = Math.min(flushedIndex, first - 1);
+        entries.tailMap(first).clear();
     }
 
     @Override

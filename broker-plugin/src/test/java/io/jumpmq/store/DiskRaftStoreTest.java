@@ -140,6 +140,37 @@ class DiskRaftStoreTest {
         assertThat(found.getLogEntries()).extracting(LogEntry::getIndex).containsExactly(7L, 8L, 9L, 10L, 11L);
     }
 
+    @Test
+    void truncationBelowTheSnapshotLeavesAFileThatOpens() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        DiskRaftStore store = begun(disk);
+        append(store, 1, 4, 40);
+        snapshot(store, 6, 50);
+        store.truncateLogEntriesFrom(3);
+        append(store, 7, 8, 40);
+        RestoredRaftState found = open(disk.kill()).restored().orElseThrow();
+        assertThat(found.getLogEntries()).extracting(LogEntry::getIndex).containsExactly(7L, 8L);
+    }
+
+    @Test
+    void entriesThatConflictWithASnapshotAreDroppedWithItsFlush() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        DiskRaftStore store = begun(disk);
+        append(store, 1, 9, 40);
+        store.persistSnapshotChunk(new DefaultSnapshotChunkOrBuilder()
+                .setIndex(6)
+                .setTerm(2)
+                .setSnapshotChunkIndex(0)
+                .setSnapshotChunkCount(1)
+                .setGroupMembersView(MEMBERS)
+                .setOperation(new byte[1])
+                .build());
+        store.flush();
+        RestoredRaftState found = open(disk.kill()).restored().orElseThrow();
+        assertThat(found.getSnapshotEntry().getIndex()).isEqualTo(6);
+        assertThat(found.getLogEntries()).isEmpty();
+    }
+
     /** Whatever is wrong with a file: the node does not start, or has all that it has told others. */
     @Test
     void damageIsRefusedOrChangesNothing() throws IOException {
