@@ -52,6 +52,12 @@ final class AlarmGate {
     /** The connection has ended. Parked messages are dropped; none of them has been accepted. */
     void stop() {
         connection.machine().alarms().remove(connection.context(), onAlarmChange);
+        if (!parked.isEmpty()) {
+            connection
+                    .context()
+                    .listener()
+                    .failed("ended during an alarm; messages discarded without being accepted: " + parked.size());
+        }
         parked.clear();
         whenEmpty.clear();
         share.park(0);

@@ -5,6 +5,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.GeneratedNames;
+import io.jumpmq.value.AmqpException;
 import io.netty.buffer.ByteBuf;
 import org.apache.qpid.proton.amqp.messaging.Source;
 import org.apache.qpid.proton.engine.Delivery;
@@ -30,12 +31,21 @@ final class ReplyLink implements LinkMachine {
     }
 
     private void onReply(Message reply) {
-        if (link().getCredit() > 0 && session().connection().machine().mayDeliver(reply.footprint())) {
-            responses.send(Amqp10Format.encode(reply.in(Amqp10Format.INSTANCE)), () -> {});
-        } else {
-            ConnectionContext context = session().connection().context();
-            context.broker().drops().count(DropReason.REPLY_UNDELIVERABLE, context.name(), 1);
+        if (link().getCredit() <= 0 || !session().connection().machine().mayDeliver(reply.footprint())) {
+            countDrop();
+            return;
         }
+        try {
+            responses.send(Amqp10Format.encode(reply.in(Amqp10Format.INSTANCE)), () -> {});
+        } catch (AmqpException tooLarge) {
+            countDrop();
+            throw tooLarge;
+        }
+    }
+
+    private void countDrop() {
+        ConnectionContext context = session().connection().context();
+        context.broker().drops().count(DropReason.REPLY_UNDELIVERABLE, context.name(), 1);
     }
 
     @Override

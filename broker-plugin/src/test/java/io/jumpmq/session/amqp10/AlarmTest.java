@@ -169,6 +169,18 @@ class AlarmTest {
     }
 
     @Test
+    void aBrokenSocketDiscardsParkedMessagesAndTheLogSaysSo() {
+        talk.fill(0);
+        raiseAlarm();
+        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        talk.client.hangUp();
+        clearAlarm();
+        assertThat(talk.queue().ready()).isZero();
+        assertThat(talk.client.log())
+                .containsExactly("ended during an alarm; messages discarded without being accepted: 1");
+    }
+
+    @Test
     void aParkedMessageIsRoutedByTheCatalogAfterTheAlarm() {
         talk.say(FrameClient.publisher(0, "/exchanges/amq.fanout"));
         raiseAlarm();

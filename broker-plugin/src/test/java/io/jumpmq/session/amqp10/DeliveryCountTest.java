@@ -8,11 +8,14 @@ import io.jumpmq.value.FieldTable;
 import java.util.Map;
 import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.messaging.Modified;
+import org.apache.qpid.proton.amqp.messaging.Rejected;
 import org.apache.qpid.proton.amqp.messaging.Released;
 import org.apache.qpid.proton.amqp.transport.DeliveryState;
 import org.apache.qpid.proton.message.Message;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a quorum queue's consumers are told about earlier deliveries, as in RabbitMQ 4.2. */
 class DeliveryCountTest {
@@ -70,5 +73,21 @@ class DeliveryCountTest {
         expectCounts(after(Released.getInstance()), 1, 0);
         expectCounts(after(new Modified()), 2, 0);
         expectCounts(after(failed()), 3, 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void aDeadLetterKeepsItsFailuresAndTheRejectionIsOne(int failures) {
+        for (int i = 0; i < failures; i++) {
+            after(failed());
+        }
+        Message letter = after(new Rejected());
+        assertThat(letter.getDeliveryCount()).isEqualTo(failures + 1);
+        assertThat(letter.isDurable()).isFalse();
+        assertThat(letter.getMessageAnnotations().getValue())
+                .containsEntry(Symbol.valueOf("x-last-death-queue"), "quorum")
+                .doesNotContainKeys(
+                        Symbol.valueOf(BrokerAnnotations.FAILURES_BEFORE_DEATH),
+                        Symbol.valueOf(BrokerAnnotations.DURABLE_OMITTED));
     }
 }

@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp10;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.metrics.DropReason;
 import java.lang.reflect.Field;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +75,8 @@ class UnsignedFieldsTest {
         talk.say(FrameClient.publisher(1, address));
         talk.publish(1, Conversation.message("x".repeat(1_000)));
         assertThat(talk.received()).isEmpty();
+        assertThat(talk.node.broker().drops().total(DropReason.REPLY_UNDELIVERABLE))
+                .isEqualTo(1);
         Conversation.expect(
                 talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "max-message-size 500");
     }
