@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
 public final class ClusterNode implements Cluster {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
-    /** The same on all nodes: the engine loses its log's start when its own snapshot follows closely on another's. */
+    /** Log entries between two snapshots; large entries cause one earlier. */
     private static final int COMMITS_PER_SNAPSHOT = 10_000;
 
     private static final long TICK_MILLIS = 500;
