@@ -60,8 +60,12 @@ public record EffectivePolicy(
         return merged;
     }
 
+    /** A negative bound is none. */
     private static Object tighter(Object users, Object operators) {
-        return users instanceof Long a && operators instanceof Long b ? Math.min(a, b) : operators;
+        if (users instanceof Long a && operators instanceof Long b) {
+            return a < 0 || b < 0 ? Math.max(a, b) : Math.min(a, b);
+        }
+        return operators;
     }
 
     @Nullable Long number(String key) {

@@ -69,21 +69,36 @@ public record Policy(
         }
     }
 
+    /** The one bound that may be negative, which means no limit. */
+    static final String DELIVERY_LIMIT = "delivery-limit";
+
     private static final Map<String, Long> MIN_VALUES = Map.of(
-            "message-ttl", 0L,
-            "expires", 1L,
-            "consumer-timeout", 0L,
-            "max-length", 0L,
-            "max-length-bytes", 0L,
-            "delivery-limit", 0L);
+            "message-ttl",
+            0L,
+            "expires",
+            1L,
+            "consumer-timeout",
+            0L,
+            "max-length",
+            0L,
+            "max-length-bytes",
+            0L,
+            DELIVERY_LIMIT,
+            Long.MIN_VALUE);
 
     private static final Map<String, String> CALLED = Map.of(
-            "message-ttl", "message TTL",
-            "expires", "queue expiry",
-            "consumer-timeout", "consumer timeout",
-            "max-length", "maximum length",
-            "max-length-bytes", "maximum length in bytes",
-            "delivery-limit", "delivery limit");
+            "message-ttl",
+            "message TTL",
+            "expires",
+            "queue expiry",
+            "consumer-timeout",
+            "consumer timeout",
+            "max-length",
+            "maximum length",
+            "max-length-bytes",
+            "maximum length in bytes",
+            DELIVERY_LIMIT,
+            "delivery limit");
 
     private static final Map<String, String> TEXTS = Map.of(
             "alternate-exchange",

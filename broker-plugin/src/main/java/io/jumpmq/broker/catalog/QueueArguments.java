@@ -10,11 +10,13 @@ import io.jumpmq.value.ShortString;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** A queue's {@code x-} arguments: what they mean, and what RabbitMQ 3.10 says when they mean nothing. */
 final class QueueArguments {
     static final String TYPE = "x-queue-type";
+    static final String DELIVERY_LIMIT = "x-delivery-limit";
 
     /**
      * All that are read here. A queue that is declared again has to have the same; each is listed with what it does among the
@@ -104,7 +106,7 @@ final class QueueArguments {
         if (expires.isPresent() && expires.getAsLong() == 0) {
             throw invalid("x-expires", "{value_zero,0}");
         }
-        OptionalLong deliveryLimit = bound("delivery-limit", number("x-delivery-limit", Long.MAX_VALUE));
+        OptionalInt deliveryLimit = deliveryLimit();
         Overflow overflow = overflow();
         String exchange = deadLetterExchange == null ? policy.text("dead-letter-exchange") : deadLetterExchange;
         return new QueueSettings(
@@ -120,11 +122,26 @@ final class QueueArguments {
                 deadLetterKey == null ? policy.text("dead-letter-routing-key") : deadLetterKey,
                 atLeastOnce() && quorum && exchange != null && overflow == Overflow.REJECT_PUBLISH,
                 (int) priorities.orElse(0),
-                deliveryLimit.isPresent()
-                        ? OptionalInt.of((int) Math.min(Integer.MAX_VALUE, deliveryLimit.getAsLong()))
-                        : OptionalInt.empty(),
+                deliveryLimit,
                 truth("x-single-active-consumer"),
-                bound("consumer-timeout", number("x-consumer-timeout", MAX_MILLIS)));
+                consumerTimeout());
+    }
+
+    /** A negative limit means none: the other of argument and policy counts then, but not the server's default. */
+    private OptionalInt deliveryLimit() {
+        Long ofPolicy = policy.number(Policy.DELIVERY_LIMIT);
+        return LongStream.concat(
+                        integer(DELIVERY_LIMIT).stream(),
+                        ofPolicy == null ? LongStream.empty() : LongStream.of(ofPolicy))
+                .mapToInt(limit -> limit < 0 ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, limit))
+                .min();
+    }
+
+    /** A policy may name any time; it is cut to the argument's maximum, so that a deadline cannot overflow. */
+    private OptionalLong consumerTimeout() {
+        return bound("consumer-timeout", number("x-consumer-timeout", MAX_MILLIS)).stream()
+                .map(millis -> Math.min(millis, MAX_MILLIS))
+                .findAny();
     }
 
     private OptionalLong bound(String setting, OptionalLong argument) {
@@ -235,7 +252,7 @@ final class QueueArguments {
         throw invalid(name, "{unacceptable_type," + Inequivalence.typeOf(value) + "}");
     }
 
-    private OptionalLong number(String name, long max) {
+    private OptionalLong integer(String name) {
         Object value = read(name);
         if (!arguments.has(name)) {
             return OptionalLong.empty();
@@ -243,13 +260,18 @@ final class QueueArguments {
         if (!(value instanceof Number integer) || !Inequivalence.isInteger(value)) {
             throw invalid(name, whyNoInteger(value));
         }
-        long number = integer.longValue();
+        return OptionalLong.of(integer.longValue());
+    }
+
+    private OptionalLong number(String name, long max) {
+        OptionalLong given = integer(name);
+        long number = given.orElse(0);
         if (number < 0) {
             throw invalid(name, "{value_negative," + number + "}");
         } else if (number > max) {
             throw invalid(name, "{value_too_large," + number + "}");
         }
-        return OptionalLong.of(number);
+        return given;
     }
 
     /** RabbitMQ's words for a value that should be an integer. */

@@ -1,0 +1,42 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps negative delivery limits out of a cluster until all its nodes know them. An older node refuses such a declaration, so all
+ * nodes must decide likewise; and it cannot even read such a policy, so that must not be proposed.
+ */
+public final class UnlimitedDeliveries {
+    /** The first {@linkplain ClusterRecord#version catalog version} that has them. */
+    private static final int VERSION = 3;
+
+    private UnlimitedDeliveries() {}
+
+    /**
+     * Checks a command.
+     *
+     * @throws AmqpException PRECONDITION_FAILED when it has a negative delivery limit that a node of the cluster would not understand
+     */
+    public static void requireKnown(Command command, ClusterRecord cluster) {
+        if (cluster.founded() != null
+                && cluster.version() < VERSION
+                && limitOf(command) instanceof Number limit
+                && limit.longValue() < 0) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "a delivery limit of " + limit
+                            + " is not supported by all nodes of the cluster: finish the upgrade first");
+        }
+    }
+
+    private static @Nullable Object limitOf(Command command) {
+        if (command instanceof Command.DeclareQueue declare) {
+            return declare.arguments().get(QueueArguments.DELIVERY_LIMIT);
+        }
+        return command instanceof Command.SetPolicy set
+                ? set.policy().definition().get(Policy.DELIVERY_LIMIT)
+                : null;
+    }
+}
