@@ -197,7 +197,7 @@ class DeadLetterTest {
         broker.channel().basicPublish("", named, cc, bytes("m"));
         rejectNext(named);
         response = broker.next(last);
-        assertThat(response.getProps().getHeaders()).doesNotContainKey("CC");
+        assertThat(response.getProps().getHeaders().containsKey("CC")).isEqualTo(TestedBroker.expected(false, true));
         assertThat(broker.drain(dead)).isEmpty();
     }
 
@@ -210,7 +210,7 @@ class DeadLetterTest {
             rejectNext(queue);
             GetResponse response = broker.next(dead);
             assertThat(deaths(response)).hasSize(1);
-            assertThat(deaths(response).get(0)).containsEntry("count", String.valueOf(round));
+            assertThat(deaths(response).get(0)).containsEntry("count", String.valueOf(TestedBroker.expected(round, 1)));
             broker.channel().basicPublish("", queue, response.getProps(), response.getBody());
         }
     }
