@@ -11,7 +11,6 @@ import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Settings;
 import io.jumpmq.store.DiskStore;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,13 +21,14 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Nodes that find each other through DNS, each at a loopback address of its own, as pods do. */
+@Tag("slow")
 class DynamicClusterTest {
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final String NAME = "mq.test";
 
     @TempDir
@@ -98,7 +98,7 @@ class DynamicClusterTest {
     }
 
     private static String run(Future<JumpMq> node, String command) throws Exception {
-        await().atMost(TIMEOUT).until(node::isDone);
+        await().until(node::isDone);
         CommandLineRun run = CommandLineRun.of(
                 (command + " --uri http://127.0.0.1:" + node.get().managementPort()).split(" ", -1));
         assertThat(run.code()).as(run.toString()).isZero();
@@ -107,15 +107,14 @@ class DynamicClusterTest {
 
     private static void awaitThreeVoters(List<Future<JumpMq>> nodes, String addresses) {
         for (Future<JumpMq> node : nodes) {
-            await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(run(node, "cluster status"))
-                            .contains("changes can be agreed on")
-                            .containsPattern("(?s)((leader|follower) +up +\\d+ +" + addresses + ":.*){3}"));
+            await().untilAsserted(() -> assertThat(run(node, "cluster status"))
+                    .contains("changes can be agreed on")
+                    .containsPattern("(?s)((leader|follower) +up +\\d+ +" + addresses + ":.*){3}"));
         }
     }
 
     private void awaitLog(String text) {
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(log).anyMatch(line -> line.contains(text)));
+        await().untilAsserted(() -> assertThat(log).anyMatch(line -> line.contains(text)));
     }
 
     @Test

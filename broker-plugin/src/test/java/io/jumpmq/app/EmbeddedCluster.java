@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.URLConnection;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -36,12 +35,10 @@ public final class EmbeddedCluster {
             nodes.add(startNode(i, folder, settings, i == 1 ? null : address(nodes.get(0))));
         }
         for (JumpMq node : nodes) {
-            await().atMost(Duration.ofMinutes(1))
-                    .untilAsserted(() -> assertThat(status(node).path("nodes"))
-                            .hasSize(count)
-                            .allMatch(
-                                    member -> member.path("reachable").asBoolean() && member.hasNonNull("incarnation"))
-                            .noneMatch(member -> member.path("role").asText().equals("learner")));
+            await().untilAsserted(() -> assertThat(status(node).path("nodes"))
+                    .hasSize(count)
+                    .allMatch(member -> member.path("reachable").asBoolean() && member.hasNonNull("incarnation"))
+                    .noneMatch(member -> member.path("role").asText().equals("learner")));
         }
         return nodes;
     }

@@ -14,7 +14,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What real clients of both protocols see when their node is cut off for longer than {@code cluster.exclusive_queue_timeout}. */
 class EvictedClientsTest {
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final List<JumpMq> nodes = new ArrayList<>();
     private final List<FaultProxy> proxies = new ArrayList<>();
@@ -55,8 +53,7 @@ class EvictedClientsTest {
                     number == 1 ? null : "127.0.0.1:" + proxies.get(0).address().getPort();
             nodes.add(EmbeddedCluster.startNode(number, folder, settings, contact));
         }
-        await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(run("cluster status")).doesNotContain("learner"));
+        await().untilAsserted(() -> assertThat(run("cluster status")).doesNotContain("learner"));
     }
 
     @AfterEach
@@ -73,9 +70,8 @@ class EvictedClientsTest {
     }
 
     private void awaitQueues(int count) {
-        await().atMost(TIMEOUT)
-                .untilAsserted(() ->
-                        assertThat(run("ctl list_queues --silent name").lines()).hasSize(count));
+        await().untilAsserted(() ->
+                assertThat(run("ctl list_queues --silent name").lines()).hasSize(count));
     }
 
     @Test
@@ -103,7 +99,7 @@ class EvictedClientsTest {
             assertThat(owner.isOpen()).isTrue();
             proxies.forEach(FaultProxy::mend);
 
-            await().atMost(TIMEOUT).until(() -> !owner.isOpen() && jmsFailure.isDone());
+            await().until(() -> !owner.isOpen() && jmsFailure.isDone());
             AMQP.Connection.Close close =
                     (AMQP.Connection.Close) owner.getCloseReason().getReason();
             assertThat(close.getReplyCode()).isEqualTo(320);
