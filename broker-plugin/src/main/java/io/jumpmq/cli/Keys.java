@@ -37,16 +37,14 @@ final class Keys {
      * @return notes for the user about lines that may not be the keys that were meant
      */
     static List<String> read(InputStream in, Taker taker) throws IOException {
-        Oddities oddities = new Oddities();
+        Lines lines = new Lines(taker);
         try {
-            TextStream.forEachLine(in, (bytes, offset, length) -> {
-                oddities.inspect(bytes, offset, length);
-                taker.take(bytes, offset, length);
-            });
+            TextStream.forEachLine(in, lines);
         } catch (TextException e) {
             throw new UsageException("cannot read the keys, one a line: " + e.getMessage());
         }
-        return oddities.firstLines.entrySet().stream()
+        lines.end();
+        return lines.firstLines.entrySet().stream()
                 .map(first -> "note: line " + first.getValue() + " " + first.getKey())
                 .toList();
     }
@@ -65,13 +63,46 @@ final class Keys {
         };
     }
 
-    /** Lines that are valid keys, but more often a slip of an editor: the first of each kind. */
-    private static final class Oddities {
-        private final Map<String, Long> firstLines = new LinkedHashMap<>();
-        private long line;
+    /** Turns lines into keys. A blank line is the empty key, except after the last key, where editors leave such lines. */
+    private static final class Lines implements TextStream.LineHandler {
+        private final Taker taker;
 
-        void inspect(byte[] bytes, int offset, int length) {
+        /** Lines that are valid keys, but more often a slip: the first of each kind. */
+        private final Map<String, Long> firstLines = new LinkedHashMap<>();
+
+        private long line;
+        private long lastKeyLine;
+
+        Lines(Taker taker) {
+            this.taker = taker;
+        }
+
+        @Override
+        public void line(byte[] bytes, int offset, int length) {
             line++;
+            if (length > 0) {
+                takeBlanksUpTo(line - 1);
+                inspect(bytes, offset, length);
+                taker.take(bytes, offset, length);
+                lastKeyLine = line;
+            }
+        }
+
+        /** Input of nothing but blank lines asks for the empty key. */
+        void end() {
+            if (lastKeyLine == 0) {
+                takeBlanksUpTo(line);
+            }
+        }
+
+        private void takeBlanksUpTo(long last) {
+            for (long blank = lastKeyLine + 1; blank <= last; blank++) {
+                firstLines.putIfAbsent("is blank and counts as the empty key", blank);
+                taker.take(new byte[0], 0, 0);
+            }
+        }
+
+        private void inspect(byte[] bytes, int offset, int length) {
             boolean ascii = true;
             for (int i = offset; i < offset + length; i++) {
                 if (bytes[i] == 0) {
@@ -79,10 +110,6 @@ final class Keys {
                             + ": binary keys are given in hexadecimal, with --hex");
                 }
                 ascii &= bytes[i] > 0;
-            }
-            if (length == 0) {
-                firstLines.putIfAbsent("is blank and counts as the empty key", line);
-                return;
             }
             boolean padded = isPadding(bytes[offset]) || isPadding(bytes[offset + length - 1]);
             if (!ascii) {

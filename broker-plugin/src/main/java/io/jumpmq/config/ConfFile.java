@@ -120,21 +120,26 @@ final class ConfFile {
             problems.error(where + ": column " + line.strayColumn() + " is not UTF-8: save the file as UTF-8");
             return;
         }
-        Matcher deceptive = DECEPTIVE.matcher(written);
-        if (deceptive.find()) {
-            int character = deceptive.group().codePointAt(0);
-            problems.warning(String.format(
-                    Locale.ROOT,
-                    "%s: the value of %s contains U+%04X (%s), which counts as part of it: retype the line if that is"
-                            + " not intended",
-                    where,
-                    key,
-                    character,
-                    String.valueOf(Character.getName(character)).toLowerCase(Locale.ROOT)));
-        }
+        warnIfDeceptive(where + ": the value of " + key, written);
         String value = filled(where + ": " + key, written);
         if (value != null) {
             then.accept(new Entry(where, key, value));
+        }
+    }
+
+    private void warnIfDeceptive(String what, String value) {
+        Matcher deceptive = DECEPTIVE.matcher(value);
+        if (deceptive.find()) {
+            int character = deceptive.group().codePointAt(0);
+            String name = String.valueOf(Character.getName(character)).toLowerCase(Locale.ROOT);
+            problems.warning(String.format(
+                    Locale.ROOT,
+                    "%s contains U+%04X (%s), which counts as part of it: retype the line if that is not intended",
+                    what,
+                    character,
+                    name));
+        } else if (value.length() > 1 && value.startsWith("\"") && value.endsWith("\"")) {
+            problems.warning(what + " is in double quotes, which count as part of it: only single quotes are removed");
         }
     }
 

@@ -12,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Keys and ring files mean the same however they were saved. */
@@ -29,6 +30,14 @@ class SavedFilesTest {
         CommandLineRun read = CommandLineRun.withInput(saved.bytes("order-1\nsüd\n"), "ring", "locate", "--file", ring);
         assertThat(read.out().lines()).hasSize(2);
         assertThat(read).isEqualTo(CommandLineRun.of("ring", "locate", "--file", ring, "order-1", "süd"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a;b;;;, a;b;", "a;;b, a;;b;", ";, ;"})
+    void aBlankLineIsTheEmptyKeyExceptAfterTheLastKey(String lines, String keys) {
+        CommandLineRun run = CommandLineRun.withInput(
+                Saved.CR_LF.bytes(lines.replace(';', '\n')), "ring", "locate", "--buckets", "1");
+        assertThat(run.out()).isEqualTo(keys.replace(";", "\t0\n"));
     }
 
     @Test

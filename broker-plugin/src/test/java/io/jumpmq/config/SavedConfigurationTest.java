@@ -65,6 +65,13 @@ class SavedConfigurationTest {
     }
 
     @Test
+    void doubleQuotesStayInAValueWithAWarning() throws IOException {
+        Settings settings = read("cluster_name = \"north\"");
+        assertThat(settings.get(Options.CLUSTER_NAME)).isEqualTo("\"north\"");
+        assertThat(settings.warnings()).singleElement().asString().contains("cluster_name is in double quotes");
+    }
+
+    @Test
     void aMalformedLineDoesNotShowItsPassword() throws IOException {
         assertThat(read("default_pass: hunter2").errors())
                 .singleElement()
