@@ -119,7 +119,9 @@ public final class Tls {
     /** Bytes that are not UTF-8 do no harm in the comments around PEM's blocks. */
     private static String text(Path file) throws FileSystemException {
         try {
-            return TextFile.read(file).lines().stream().map(TextFile.Line::text).collect(Collectors.joining("\n"));
+            return TextFile.read(file).lines().stream()
+                    .map(line -> line.text().strip())
+                    .collect(Collectors.joining("\n"));
         } catch (TextException e) {
             throw unusable(file, String.valueOf(e.getMessage()), e);
         } catch (NoSuchFileException e) {

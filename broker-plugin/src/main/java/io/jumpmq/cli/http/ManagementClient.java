@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -18,6 +19,7 @@ import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
 import java.util.Base64;
+import java.util.regex.Pattern;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
@@ -28,10 +30,12 @@ public final class ManagementClient {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int CONNECT_MILLIS = 10_000;
     private static final int READ_MILLIS = 120_000;
+    private static final Pattern PADDED = Pattern.compile("^[\\h\"']|[\\h\"']$");
 
     private final URI base;
     private final String user;
     private final String authorization;
+    private final String passwordHint;
     private final @Nullable SSLSocketFactory tls;
 
     /**
@@ -44,6 +48,9 @@ public final class ManagementClient {
         this.base = base;
         this.user = user;
         this.tls = tls;
+        this.passwordHint = PADDED.matcher(password).find()
+                ? "; the password begins or ends with white space or a quote, which counts as part of it"
+                : "";
         this.authorization = "Basic " + Base64.getEncoder().encodeToString((user + ":" + password).getBytes(UTF_8));
     }
 
@@ -180,8 +187,9 @@ public final class ManagementClient {
         return switch (status) {
             case 401 ->
                 reason.isEmpty() || reason.equals("Login failed")
-                        ? "login refused for user '" + user
+                        ? "login refused for user '" + TextFile.visible(user)
                                 + "': check --username and the password (--password-file, or JUMPMQ_PASSWORD)"
+                                + passwordHint
                         : "user '" + user + "' may not do this: " + reason;
             case 404 ->
                 reason.isEmpty() || reason.equals("Not Found")

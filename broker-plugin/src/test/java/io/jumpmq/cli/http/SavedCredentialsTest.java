@@ -88,6 +88,25 @@ class SavedCredentialsTest {
     }
 
     @Test
+    void spacesAtTheEndsOfLinesDoNotSpoilPem() throws IOException {
+        String both = Files.readString(certificate.certificate()) + Files.readString(certificate.key());
+        Path file = Saved.PLAIN.write(home.resolve("both.pem"), both.replaceAll("\\R", " \n"));
+        assertThat(Tls.load(file, file, null, false, false).certificates().certificates())
+                .hasSize(1);
+        Path authority = Saved.PLAIN.write(
+                home.resolve("ca.pem"),
+                Files.readString(certificate.certificate()).replaceAll("\\R", " \n"));
+        assertThat(whoami("--cacert", authority.toString())).isEqualTo("guest");
+    }
+
+    @Test
+    void aRefusedLoginPointsToWhatCannotBeSeen() throws IOException {
+        Path password = Saved.PLAIN.write(home.resolve("password"), "secrét \n");
+        assertThatThrownBy(() -> whoami("--username", "\u00A0anna", "--password-file", password.toString()))
+                .hasMessageContainingAll("'<U+00A0>anna'", "the password begins or ends with white space");
+    }
+
+    @Test
     void aStrayByteMattersOnlyOutsideComments() throws IOException {
         writeRc("# für = anna\nusername = guest\n".getBytes(ISO_8859_1));
         assertThat(whoami()).isEqualTo("guest");
