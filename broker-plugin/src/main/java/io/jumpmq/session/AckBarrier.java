@@ -80,7 +80,7 @@ public final class AckBarrier implements Publisher.Watcher {
 
     /** Takes over a settlement that has to wait. Returns false if the caller is to send it to the queue now. */
     public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery) {
-        if (batches.isEmpty() || !record.durable() || (how != Settlement.ACK && how != Settlement.REJECT)) {
+        if (batches.isEmpty() || !record.durable() || !how.isFinal()) {
             return false;
         }
         batches.getLast().waiting.add(new Waiting(queue, how, delivery));

@@ -11,5 +11,10 @@ public enum Settlement {
     /** As {@link #REQUEUE}, without having failed: it does not count towards a delivery limit. */
     RELEASE,
     /** Its consumer has finished with it and may receive another. The queue keeps it until one of the others follows. */
-    DEFER
+    DEFER;
+
+    /** Whether the message leaves its queue. */
+    public boolean isFinal() {
+        return this == ACK || this == REJECT;
+    }
 }

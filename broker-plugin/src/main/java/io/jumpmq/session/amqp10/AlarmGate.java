@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.ConnectionMemory;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.session.PublisherFlow;
 import java.util.ArrayDeque;
@@ -33,7 +34,12 @@ final class AlarmGate {
     private final Runnable onAlarmChange = this::update;
     private final ArrayDeque<Parked> parked = new ArrayDeque<>();
     private final List<Runnable> whenEmpty = new ArrayList<>();
+
+    /** Settlements that wait for the parked messages. Each receives whether those were published. */
+    private final List<Receiver<Boolean>> heldSettlements = new ArrayList<>(0);
+
     private long parkedBytes;
+    private long parkedSoFar;
 
     AlarmGate(OpenConnection connection) {
         this.connection = connection;
@@ -60,6 +66,7 @@ final class AlarmGate {
         }
         parked.clear();
         whenEmpty.clear();
+        releaseSettlements(false);
         share.park(0);
     }
 
@@ -85,10 +92,33 @@ final class AlarmGate {
             retryLater();
         }
         parked.add(message);
+        parkedSoFar++;
         count(message.footprint());
         if (parkedBytes > MAX_PARKED_BYTES || !memory.mayPark()) {
             afterParked(() -> {});
         }
+    }
+
+    /** How many messages have ever been parked: a delivery notes this for {@link #hasParkedSince}. */
+    long parkedSoFar() {
+        return parkedSoFar;
+    }
+
+    /**
+     * Whether a message that arrived after a delivery is still parked. It may be the client's copy of that delivery, whose
+     * acknowledgement then has to {@linkplain #hold wait}. Later deliveries are acknowledged freely, which ends the alarm.
+     */
+    boolean hasParkedSince(long parkedBefore) {
+        return !parked.isEmpty() && parkedSoFar > parkedBefore;
+    }
+
+    void hold(Receiver<Boolean> settlement) {
+        heldSettlements.add(settlement);
+    }
+
+    private void releaseSettlements(boolean arePublished) {
+        heldSettlements.forEach(settlement -> settlement.receive(arePublished));
+        heldSettlements.clear();
     }
 
     /** Runs something once nothing is parked. The connection decodes nothing until then. */
@@ -130,6 +160,7 @@ final class AlarmGate {
             retryLater();
             return;
         }
+        releaseSettlements(true);
         List<Runnable> due = List.copyOf(whenEmpty);
         whenEmpty.clear();
         due.forEach(Runnable::run);

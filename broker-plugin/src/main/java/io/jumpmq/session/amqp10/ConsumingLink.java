@@ -89,7 +89,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private boolean late;
 
     /** What proton knows a delivery by that waits for its outcome. */
-    private record Unsettled(Delivery delivery, long sinceMillis) {}
+    private record Unsettled(Delivery delivery, long sinceMillis, long parkedBefore) {}
 
     /** A delivery that is to be written when the client can take it. */
     record Waiting(ConsumingLink link, Delivery delivery) {
@@ -203,14 +203,28 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private void onDisposition(
             org.apache.qpid.proton.engine.Delivery about, @Nullable DeliveryState said, boolean settled) {
         if (!about.isSettled() && (settled || isOutcome(said))) {
-            Delivery delivery = ((Unsettled) about.getContext()).delivery;
+            Unsettled unsettled = (Unsettled) about.getContext();
+            Delivery delivery = unsettled.delivery;
             if (said instanceof Modified modified && modified.getMessageAnnotations() != null) {
                 annotate(delivery, modified.getMessageAnnotations());
             }
             about.disposition(said);
             about.settle();
-            session.settle(record, queue, delivery, meaning(said));
+            settle(unsettled, meaning(said));
         }
+    }
+
+    private void settle(Unsettled unsettled, Settlement how) {
+        AlarmGate gate = session.connection().gate();
+        if (!how.isFinal() || !record.durable() || !gate.hasParkedSince(unsettled.parkedBefore)) {
+            session.settle(record, queue, unsettled.delivery, how);
+            return;
+        }
+        queue.settle(loop, Settlement.DEFER, unsettled.delivery);
+        gate.hold(arePublished -> {
+            session.settle(record, queue, unsettled.delivery, arePublished ? how : Settlement.RELEASE);
+            session.settled();
+        });
     }
 
     /** A quorum queue keeps what a client notes on a message that it gives back, for the next one or for its dead letter. */
@@ -348,7 +362,10 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 queue.settle(loop, Settlement.ACK, delivery);
             }
         } else {
-            out.setContext(new Unsettled(delivery.keptFor(queue), loop.nowMillis()));
+            out.setContext(new Unsettled(
+                    delivery.keptFor(queue),
+                    loop.nowMillis(),
+                    session.connection().gate().parkedSoFar()));
             link.advance();
         }
         wrote(message.footprint());

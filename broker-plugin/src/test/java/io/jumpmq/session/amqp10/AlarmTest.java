@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.QueuePlacement;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.security.Permission;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
@@ -21,6 +22,8 @@ import org.apache.qpid.proton.amqp.transport.Flow;
 import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** During an alarm nothing that is published is routed or accepted, and the rest of the connection keeps working. */
 class AlarmTest {
@@ -107,6 +110,37 @@ class AlarmTest {
         assertThat(talk.received().subList(10, 13))
                 .extracting(message -> ((AmqpValue) message.getBody()).getValue())
                 .containsExactly("first", "second", "third");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theAcknowledgementOfARepublishedMessageWaitsForTheParkedCopy(boolean socketBreaks) {
+        talk.administer(new Command.DeclareQueue(
+                SimulatedNode.VHOST,
+                "in",
+                true,
+                false,
+                false,
+                FieldTable.EMPTY,
+                talk.node.broker().operator()));
+        QueuePort in = talk.node.vhost().requireQueue("in").port();
+        talk.fill(0);
+        talk.say(FrameClient.publisher(1, "/queues/in"));
+        talk.publish(1, Conversation.EMPTY_MESSAGE);
+        talk.say(FrameClient.consumer(0, "in", false));
+        talk.grant(0, 1);
+        raiseAlarm();
+        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        talk.settle(0, 0, Accepted.getInstance());
+        assertThat(in.figures().unacknowledged()).isEqualTo(1);
+
+        if (socketBreaks) {
+            talk.client.hangUp();
+        }
+        clearAlarm();
+        assertThat(in.figures().unacknowledged()).isZero();
+        assertThat(in.figures().ready()).isEqualTo(socketBreaks ? 1 : 0);
+        assertThat(talk.queue().ready()).isEqualTo(socketBreaks ? 0 : 1);
     }
 
     @Test
