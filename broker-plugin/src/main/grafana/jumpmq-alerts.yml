@@ -61,6 +61,14 @@ groups:
         annotations:
           summary: "Publishers to {{ $labels.instance }} wait: memory or disk is short"
           description: "Consumers go on. Add consumers, memory or disk; 'jumpmq ctl status' tells which is short."
+      - alert: JumpMqMessagesDropped
+        # The reasons left out follow from rules and actions that users have chosen.
+        expr: increase(jumpmq_messages_dropped_total{reason!~"unroutable|expired|maxlen|rejected|delivery_limit|purged|queue_deleted"}[5m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has dropped about {{ $value | humanize }} messages in 5 minutes: {{ $labels.reason }}"
+          description: "A failure or a misconfiguration is the cause. The node's log explains the reason."
       - alert: JumpMqStoreFailed
         expr: jumpmq_store_failed == 1
         labels:

@@ -7,12 +7,15 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.metrics.DropReason;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,6 +70,17 @@ class GrafanaTest {
                     .hasSizeGreaterThan(10)
                     .allSatisfy(panel -> assertThat(panel.path("targets")).isNotEmpty());
         }
+    }
+
+    @Test
+    void theAlertOnDropsLeavesOutExactlyTheReasonsThatAreNoFaults() throws Exception {
+        String chosen = Arrays.stream(DropReason.values())
+                .filter(reason -> !reason.isFault())
+                .map(DropReason::label)
+                .collect(Collectors.joining("|"));
+        assertThat(FOLDER.resolve("jumpmq-alerts.yml"))
+                .content()
+                .contains("jumpmq_messages_dropped_total{reason!~\"" + chosen + "\"}");
     }
 
     /** Every node of a cluster tells of every ring. Only epochs stand side by side, to be compared. */

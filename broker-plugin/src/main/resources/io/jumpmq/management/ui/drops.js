@@ -7,7 +7,7 @@ import { badge, table } from "./parts.js";
 const COLUMNS = [
     { title: "Reason", cell: row => row.reason.replaceAll("_", " ") },
     { title: "Since the nodes started", numeric: true, cell: row => count(row.total) },
-    { title: "Now", numeric: true, cell: row => (row.rate > 0 ? badge(rate(row.rate), "bad") : rate(row.rate)) },
+    { title: "Now", numeric: true, cell: row => (row.rate > 0 ? badge(rate(row.rate), "change") : rate(row.rate)) },
 ];
 
 /** Turns the successive overviews of one page into tables of totals and rates. */

@@ -60,7 +60,7 @@ export function overviewPage(view) {
     view.live(async () => {
         const [overview, rings] = await Promise.all([view.get(["overview"], span.query()), view.get(["rings"])]);
         const dropped = overview.message_drops && Object.values(overview.message_drops).reduce((sum, total) => sum + total, 0);
-        patch(outage, ringsBanner(rings), incomplete(overview.unanswered_nodes ?? []));
+        patch(outage, ringsBanner(rings), incomplete(overview.unanswered_nodes));
         patch(drops, dropTable.next(overview));
         const stats = overview.message_stats ?? {};
         patch(identity, `${overview.cluster_name} · ${overview.product_name ?? "JumpMQ"} ${overview.product_version ?? ""}`);
@@ -74,7 +74,7 @@ export function overviewPage(view) {
                     h("a", { href: href(name) }, title),
                 ),
             ),
-            h("li", null, h("b", { class: dropped > 0 && "problem" }, count(dropped)), "Dropped"),
+            h("li", null, h("b", null, count(dropped)), "Dropped"),
         );
         drawLines(rates, {
             title: "Message rates",
