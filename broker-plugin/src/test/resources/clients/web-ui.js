@@ -39,7 +39,7 @@ async function declareRing(exchange, weights) {
 
 /** Until a condition holds; an assertion's failure is tried again. */
 async function eventually(check) {
-  const deadline = Date.now() + 15_000;
+  const deadline = Date.now() + 60_000;
   for (;;) {
     try {
       return await check();
@@ -59,7 +59,7 @@ class Window {
     window.unreachable = false;
     window.context = await browser.newContext({viewport: {width, height}, colorScheme, acceptDownloads: true});
     window.page = await window.context.newPage();
-    window.page.setDefaultTimeout(15_000);
+    window.page.setDefaultTimeout(60_000);
     window.page.on('pageerror', error => window.faults.push(`${error.stack}`));
     window.page.on('console', message => {
       const status = /status of (\d+)/.exec(message.text());

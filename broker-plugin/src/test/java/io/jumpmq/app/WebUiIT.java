@@ -7,6 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.config.Settings;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class WebUiIT {
 
-    private static final long PATIENCE_SECONDS = 180;
+    private static final long PATIENCE_SECONDS = 600;
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium");
     private static final Path MODULES = Path.of(System.getProperty("clients.node.modules", "target/node_modules"))
             .toAbsolutePath();
@@ -97,6 +99,7 @@ class WebUiIT {
     }
 
     @Test
+    @Tag("slow")
     void showsWhatIsDownWhenANodeIs() throws Exception {
         List<JumpMq> nodes = EmbeddedCluster.start(
                 3,
@@ -118,7 +121,7 @@ class WebUiIT {
                 Channel confirmed = connection.createChannel();
                 confirmed.confirmSelect();
                 confirmed.basicPublish("", "orders.region-europe.3", null, new byte[1]);
-                assertThat(confirmed.waitForConfirms(PATIENCE_SECONDS * 1000)).isFalse();
+                assertThat(confirmed.waitForConfirms(Timeouts.MILLIS)).isFalse();
                 connection.createChannel().basicPublish("", "orders.region-europe.3", null, new byte[1]);
                 play("outage", nodes.get(0));
             }

@@ -11,8 +11,8 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.EmbeddedCluster;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.testing.Timeouts;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A ring over three nodes, before and after n3 stops: q1 on n1 and q2 on n2 have weight 1, q3 on n3 has weight 2. */
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class RingOutageTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String RING = "rings/%2F/orders";
     private static final List<JumpMq> NODES = new ArrayList<>();
     private static final List<Channel> CHANNELS = new ArrayList<>();
@@ -66,7 +65,7 @@ class RingOutageTest {
         publish(1, "empty", "key");
         publish(2, "empty", "key");
         for (Channel channel : CHANNELS) {
-            channel.waitForConfirmsOrDie(TIMEOUT.toMillis());
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
     }
 
@@ -150,8 +149,7 @@ class RingOutageTest {
         @BeforeAll
         static void stopTheThirdNode() {
             NODES.remove(2).close();
-            await().atMost(TIMEOUT)
-                    .until(() -> !get(0, "nodes/n1").path("partitions").isEmpty());
+            await().until(() -> !get(0, "nodes/n1").path("partitions").isEmpty());
         }
 
         @Test
