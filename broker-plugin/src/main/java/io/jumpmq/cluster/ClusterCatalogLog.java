@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.RefusedCommandException;
+import io.jumpmq.broker.catalog.UnlimitedDeliveries;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
@@ -204,6 +205,14 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     /** Null: it may be asked for. */
     private @Nullable Outcome outcomeAtOnce(Batch batch) {
+        for (int i = 0; i < batch.commands().size(); i++) {
+            try { // An older node that cannot read an entry stops following the log.
+                UnlimitedDeliveries.requireKnown(
+                        batch.commands().get(i), catalog().cluster());
+            } catch (AmqpException e) {
+                return new Outcome.Refused(i, e);
+            }
+        }
         Outcome refusal = refusal();
         if (refusal != null) {
             return changesNothing(batch) ? new Outcome.Committed(List.of()) : refusal;
