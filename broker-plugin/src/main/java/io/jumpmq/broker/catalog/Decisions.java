@@ -46,6 +46,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> declareQueue(Command.DeclareQueue command) {
+        UnlimitedDeliveries.requireKnown(command, catalog.cluster());
         requireAlive(command.connection());
         VirtualHost vhost = vhost(command);
         return topology.declareQueue(vhost, command, catalog.highestQueueId() + 1).stream()
