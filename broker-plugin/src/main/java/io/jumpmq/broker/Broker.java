@@ -71,6 +71,7 @@ public final class Broker implements CatalogObserver {
 
     private volatile long newestQueue;
     private volatile boolean isExpirySuspended;
+    private volatile int defaultDeliveryLimit = Integer.MAX_VALUE;
     private volatile ConsumerExit consumerExit = ConsumerExit.LEFT;
 
     private final Tally vhostConnections = new Tally();
@@ -466,6 +467,15 @@ public final class Broker implements CatalogObserver {
     /** Whether this node is cut off from its cluster, so that bindings may exist which it does not know. Any thread. */
     public boolean mayBeOutdated() {
         return catalog.isCutOff();
+    }
+
+    /** Sets the delivery limit of this node's quorum queues that have none from an argument or a policy; negative: none. Any thread. */
+    public void setDefaultDeliveryLimit(int limit) {
+        defaultDeliveryLimit = limit < 0 ? Integer.MAX_VALUE : limit;
+    }
+
+    int defaultDeliveryLimit() {
+        return defaultDeliveryLimit;
     }
 
     boolean isExpirySuspended() {

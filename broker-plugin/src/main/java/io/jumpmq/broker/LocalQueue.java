@@ -130,6 +130,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         if (broker.isClustered()) {
             core.publishFrom(broker.incarnation().number() << POSITION_BITS_OF_LIFE);
         }
+        if (queue.settings().quorum()) {
+            broker.store().classify(id);
+        }
         Recovered recovered = broker.store().recovered(id);
         if (recovered.last() >= 0 || core.nextDeadline() != NEVER) {
             home.submit(run, () -> core.recover(recovered)); // And sets the alarm, which nothing else may ever do.
@@ -663,6 +666,11 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         core.tick(home.nowMillis());
         answerGets();
         settle();
+    }
+
+    @Override
+    public int defaultDeliveryLimit() {
+        return broker.defaultDeliveryLimit();
     }
 
     @Override

@@ -60,6 +60,12 @@ public interface MessageStore {
      */
     MessageLog open(long queue, Loop home, LogListener listener);
 
+    /**
+     * Finds out the {@linkplain io.jumpmq.broker.queue.Urgency urgency} of those messages of a queue that an earlier release stored, by
+     * reading them. For quorum queues, before {@link #recovered}.
+     */
+    default void classify(long queue) {}
+
     /** What was found of a queue when the store was opened; empty once the queue has been deleted. */
     LogListener.Recovered recovered(long queue);
 

@@ -81,6 +81,7 @@ public final class DiskStore implements MessageStore {
     private final DiskCounters diskCounters;
     private final StoreCounters counters = new StoreCounters();
     private final ExecutorService reading;
+    private final SlotReader reader;
 
     private final OpenQueues queues = new OpenQueues();
     private final AtomicLong unflushedBytes = new AtomicLong();
@@ -122,6 +123,7 @@ public final class DiskStore implements MessageStore {
         this.incarnation = incarnation;
         this.diskCounters = diskCounters;
         this.reading = reading;
+        this.reader = reader;
         this.onFailure = onFailure;
         this.upkeep = new StoreUpkeep(
                 claim,
@@ -406,6 +408,13 @@ public final class DiskStore implements MessageStore {
     public MessageLog open(long queue, Loop home, LogListener listener) {
         queues.open(queue, listener);
         return new QueueLog(queue, listener, outboxes.computeIfAbsent(home, loop -> new Outbox(loop, this::handOver)));
+    }
+
+    @Override
+    public void classify(long queue) {
+        if (!writer.isAlive()) {
+            segments.index().classify(queue, reader);
+        }
     }
 
     @Override

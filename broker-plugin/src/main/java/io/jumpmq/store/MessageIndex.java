@@ -6,14 +6,20 @@ import io.jumpmq.broker.queue.LogListener.Recovered;
 import io.jumpmq.store.MessageSegments.Slot;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Where the messages of all queues are, and how much of each segment they take. */
 final class MessageIndex {
+    /** How much {@link #classify} reads at a time. */
+    private static final int CLASSIFIED_BYTES = 1 << 20;
+
     private final SegmentTable segments;
     private final Map<Long, QueueIndex> queues = new ConcurrentHashMap<>();
     private final SetAside setAside = new SetAside();
@@ -57,13 +63,40 @@ final class MessageIndex {
             return Recovered.NOTHING;
         }
         List<Died> dead = index.dead();
+        Set<Long> deadPositions = dead.stream().map(Died::position).collect(Collectors.toSet());
+        LongSummaryStatistics urgent = new LongSummaryStatistics();
+        index.visit(0, mark -> mark == Fate.HIGH, (position, place, size, body) -> {
+            if (!deadPositions.contains(position)) {
+                urgent.accept(body);
+            }
+            return true;
+        });
         return new Recovered(
                 index.first(),
                 index.last(),
                 index.count() - dead.size(),
                 index.bodyBytes() - dead.stream().mapToLong(Died::bodyBytes).sum(),
                 stoppedInOrder ? index.seen : Long.MAX_VALUE,
-                dead);
+                dead,
+                (int) urgent.getCount(),
+                urgent.getSum());
+    }
+
+    /** Reads those messages of a queue whose urgency is not known, and marks them. One that cannot be read counts as normal. */
+    void classify(long queue, SlotReader reader) {
+        List<Slot> slots = findUnmarked(queue, 0);
+        while (!slots.isEmpty()) {
+            QueueIndex index = of(queue);
+            SlotReader.Read read = reader.read(slots);
+            read.messages()
+                    .forEach(one -> index.returned(one.position(), Fate.withMark(0, Fate.markOf(one.message()))));
+            read.damaged().forEach(slot -> index.returned(slot.position(), Fate.withMark(0, Fate.NORMAL)));
+            slots = findUnmarked(queue, slots.get(slots.size() - 1).position() + 1);
+        }
+    }
+
+    private List<Slot> findUnmarked(long queue, long from) {
+        return find(queue, from, mark -> mark == Fate.UNMARKED, Integer.MAX_VALUE, CLASSIFIED_BYTES);
     }
 
     /** The highest queue number that is known here. */
@@ -175,13 +208,13 @@ final class MessageIndex {
 
     // Where to read.
 
-    /** Where the next messages of a queue are, from a position on; at least one if there is any. */
-    List<Slot> find(long queue, long from, int maxMessages, int maxBytes) {
+    /** Where the next messages of a queue with certain {@linkplain Fate#mark marks} are, from a position on; at least one if there is any. */
+    List<Slot> find(long queue, long from, IntPredicate marks, int maxMessages, int maxBytes) {
         List<Slot> found = new ArrayList<>();
         QueueIndex index = queues.get(queue);
         if (index != null) {
             long[] bytes = {0};
-            index.visit(from, (position, place, size, body) -> {
+            index.visit(from, marks, (position, place, size, body) -> {
                 Segment segment = segments.get(place >>> Integer.SIZE);
                 if (segment == null) {
                     throw new IllegalStateException("message " + position + " of queue " + queue + " is nowhere");

@@ -3,6 +3,7 @@ package io.jumpmq.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.value.ShortString;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -131,8 +132,9 @@ final class MessageSegments {
      *
      * @param persistent whether it is to be there after a restart
      */
-    void append(long queue, long position, Message message, long expiresAtMillis, int deliveries, boolean persistent)
+    void append(long queue, long position, Message message, long expiresAtMillis, int fate, boolean persistent)
             throws IOException {
+        int deliveries = Fate.withMark(fate, Fate.markOf(message));
         byte[] exchange = message.exchange().getBytes(UTF_8);
         int size = Records.messageSize(message, exchange.length);
         ByteBuffer out = writer.beginMessage(size);
@@ -278,7 +280,12 @@ final class MessageSegments {
 
     /** {@link MessageIndex#find}. */
     List<Slot> find(long queue, long from, int maxMessages, int maxBytes) {
-        return index.find(queue, from, maxMessages, maxBytes);
+        return find(queue, from, Urgency.ANY, maxMessages, maxBytes);
+    }
+
+    /** The same, of one urgency. */
+    List<Slot> find(long queue, long from, Urgency urgency, int maxMessages, int maxBytes) {
+        return index.find(queue, from, mark -> Fate.selects(urgency, mark), maxMessages, maxBytes);
     }
 
     // Space, and what cannot be read.

@@ -5,11 +5,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Where one queue's messages are, by position: 16 bytes each, in blocks that go when they are empty. */
 final class QueueIndex {
     private static final int BLOCK = 128;
+    private static final int MARK_BITS = Records.ALIGNMENT - 1;
 
     /** Of a message that is not there. */
     static final long NOWHERE = 0;
@@ -29,9 +31,19 @@ final class QueueIndex {
         /** Segment and offset, {@link #NOWHERE} for none. */
         final long[] places = new long[BLOCK];
 
+        /** Sizes of the records. These are aligned, which leaves the lowest bits for the {@linkplain Fate#mark mark}. */
         final int[] sizes = new int[BLOCK];
+
         final int[] bodies = new int[BLOCK];
         int live;
+
+        int size(int at) {
+            return sizes[at] & ~MARK_BITS;
+        }
+
+        int mark(int at) {
+            return sizes[at] & MARK_BITS;
+        }
     }
 
     /** Called with each message. */
@@ -65,10 +77,10 @@ final class QueueIndex {
             count++;
             bodyBytes += body;
         } else {
-            replaced.replaced(before, block.sizes[at]);
+            replaced.replaced(before, block.size(at));
         }
         block.places[at] = place;
-        block.sizes[at] = size;
+        block.sizes[at] = size | (before == NOWHERE ? Fate.UNMARKED : block.mark(at));
         block.bodies[at] = body;
     }
 
@@ -79,7 +91,7 @@ final class QueueIndex {
 
     int size(long position) {
         Block block = blocks.get(position / BLOCK);
-        return block == null ? 0 : block.sizes[(int) (position % BLOCK)];
+        return block == null ? 0 : block.size((int) (position % BLOCK));
     }
 
     /** Size of a message's body, which must be there. */
@@ -120,12 +132,18 @@ final class QueueIndex {
 
     /** Visits messages in the order of their positions, from one on. The visitor must not change anything. */
     void visit(long from, Visitor visitor) {
+        visit(from, mark -> true, visitor);
+    }
+
+    /** The same, of those with certain {@linkplain Fate#mark marks}. */
+    void visit(long from, IntPredicate marks, Visitor visitor) {
         for (Map.Entry<Long, Block> entry : blocks.tailMap(from / BLOCK, true).entrySet()) {
             long base = entry.getKey() * BLOCK;
             Block block = entry.getValue();
             for (int at = (int) Math.max(0, from - base); at < BLOCK; at++) {
                 if (block.places[at] != NOWHERE
-                        && !visitor.visit(base + at, block.places[at], block.sizes[at], block.bodies[at])) {
+                        && marks.test(block.mark(at))
+                        && !visitor.visit(base + at, block.places[at], block.size(at), block.bodies[at])) {
                     return;
                 }
             }
@@ -154,16 +172,30 @@ final class QueueIndex {
         return -1;
     }
 
-    void returned(long position, int deliveryCount) {
-        if (place(position) != NOWHERE && deliveryCount > 0) {
+    /** Notes the {@link Fate} of a message. Its first mark stays, for its queue has sorted it by that. */
+    void returned(long position, int fate) {
+        Block block = blocks.get(position / BLOCK);
+        int at = (int) (position % BLOCK);
+        if (block == null || block.places[at] == NOWHERE) {
+            return;
+        }
+        if (block.mark(at) == Fate.UNMARKED) {
+            block.sizes[at] |= Fate.mark(fate);
+        }
+        int unmarked = Fate.withMark(fate, Fate.UNMARKED);
+        if (unmarked > 0) {
             if (deliveryCounts == null) {
                 deliveryCounts = new HashMap<>();
             }
-            deliveryCounts.put(position, deliveryCount);
+            deliveryCounts.put(position, unmarked);
         }
     }
 
+    /** The {@link Fate} of a message, with its mark. */
     int deliveryCount(long position) {
-        return deliveryCounts == null ? 0 : deliveryCounts.getOrDefault(position, 0);
+        Block block = blocks.get(position / BLOCK);
+        return Fate.withMark(
+                deliveryCounts == null ? 0 : deliveryCounts.getOrDefault(position, 0),
+                block == null ? Fate.UNMARKED : block.mark((int) (position % BLOCK)));
     }
 }

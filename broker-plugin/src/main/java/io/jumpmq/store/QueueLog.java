@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.DeathReason;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.QueueEntry;
+import io.jumpmq.broker.queue.Urgency;
 
 /** One queue's part of the log: notes what is to be done; it is handed over when the loop's turn ends. */
 final class QueueLog implements MessageLog {
@@ -68,7 +69,7 @@ final class QueueLog implements MessageLog {
     }
 
     @Override
-    public void load(long from, int maxMessages, int maxBytes, int ticket) {
-        outbox.load(this, new Work.Load(from, maxMessages, maxBytes, ticket));
+    public void load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket) {
+        outbox.load(this, new Work.Load(from, urgency, maxMessages, maxBytes, ticket));
     }
 }

@@ -51,7 +51,7 @@ final class Summary {
         out.put(offset / Records.ALIGNMENT);
         out.put(size / Records.ALIGNMENT);
         out.put(body);
-        out.put(deliveries);
+        out.put(Integer.toUnsignedLong(deliveries));
     }
 
     static void deleted(Varints out, long queue, long position) {

@@ -1,6 +1,7 @@
 package io.jumpmq.store;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.Urgency;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +18,7 @@ final class Work {
     static final byte ANNOTATED_PERSISTENT = 9;
 
     /** Messages to be read back. */
-    record Load(long from, int maxMessages, int maxBytes, int ticket) {}
+    record Load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket) {}
 
     /** A stored message with a new header. */
     record Annotated(Message message, long expiresAtMillis) {}

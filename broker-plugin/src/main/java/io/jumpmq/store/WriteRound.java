@@ -3,6 +3,7 @@ package io.jumpmq.store;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.LogListener.Loaded;
 import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.store.DeferredMessages.Deferred;
 import io.jumpmq.store.MessageSegments.Commit;
@@ -173,8 +174,10 @@ final class WriteRound {
     /** Its messages are read after they are written, in this round at the latest; or they wait for that here. */
     private void load(QueueLog log, Work.Load load) {
         awaited++;
-        List<Slot> slots = segments.find(log.queue, load.from(), load.maxMessages(), load.maxBytes());
+        List<Slot> slots = segments.find(log.queue, load.from(), load.urgency(), load.maxMessages(), load.maxBytes());
         NavigableMap<Long, Deferred> waiting = deferred.of(log, load.from());
+        waiting.values()
+                .removeIf(one -> !load.urgency().selects(Urgency.of(one.stored().message())));
         List<Slot> before = waiting.isEmpty()
                 ? slots
                 : slots.stream()

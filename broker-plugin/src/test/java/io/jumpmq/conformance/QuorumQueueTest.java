@@ -6,9 +6,11 @@ import static io.jumpmq.conformance.BrokerUnderTest.take;
 import static io.jumpmq.conformance.BrokerUnderTest.unique;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -58,7 +60,8 @@ class QuorumQueueTest {
         broker.publish(queue, "m");
         Channel channel = broker.channel();
         GetResponse first = next(channel, queue, false);
-        assertThat(first.getProps().getHeaders()).containsEntry("x-delivery-count", 0L);
+        assertThat(first.getProps().getHeaders())
+                .isEqualTo(TestedBroker.expected(Map.of("x-delivery-count", 0L), null));
         channel.basicReject(first.getEnvelope().getDeliveryTag(), true);
         GetResponse second = next(channel, queue, false);
         assertThat(second.getProps().getHeaders()).containsEntry("x-delivery-count", 1L);
@@ -77,6 +80,32 @@ class QuorumQueueTest {
         GetResponse response = broker.next(dead);
         assertThat(response.getProps().getHeaders().get("x-first-death-reason")).hasToString("delivery_limit");
         await().until(() -> channel.messageCount(queue) == 0);
+    }
+
+    @Test
+    void aNegativeDeliveryLimitIsNone() throws Exception {
+        String queue = quorum("x-delivery-limit", -1);
+        broker.publish(queue, "m");
+        Channel channel = broker.channel();
+        for (int i = 0; i < 25; i++) {
+            channel.basicReject(take(channel, queue), true);
+        }
+        assertThat(next(channel, queue, true).getProps().getHeaders()).containsEntry("x-delivery-count", 25L);
+    }
+
+    @Test
+    void urgentMessagesGetTwoOfThreeTurns() throws Exception {
+        String queue = quorum();
+        Channel channel = broker.channel();
+        channel.confirmSelect();
+        for (String body : List.of("n1", "n2", "n3", "u1", "u2", "u3", "u4")) {
+            AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
+                    .priority(body.startsWith("u") ? 5 : 4)
+                    .build();
+            channel.basicPublish("", queue, properties, BrokerUnderTest.bytes(body));
+        }
+        channel.waitForConfirmsOrDie(5_000);
+        assertThat(broker.drain(queue, 7)).containsExactly("u1", "u2", "n1", "u3", "u4", "n2", "n3");
     }
 
     @Test

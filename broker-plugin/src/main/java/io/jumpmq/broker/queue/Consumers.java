@@ -14,6 +14,9 @@ final class Consumers {
 
     private final boolean singleActive;
 
+    /** Whether a consumer of higher priority takes over from the single active one. */
+    private final boolean takesOver;
+
     /** In the order in which they came. */
     private final List<QueueConsumer> all = new ArrayList<>();
 
@@ -27,6 +30,12 @@ final class Consumers {
     private @Nullable QueueConsumer active;
 
     /**
+     * Outranks the active one, which gets nothing more, and takes over when that has settled all it holds: so no two consumers work at
+     * once, and order holds.
+     */
+    private @Nullable QueueConsumer challenger;
+
+    /**
      * Consumers that have left while they held messages which come back: surely if their channel has closed, probably if it
      * was the single active one. Before that nobody is served: another consumer would see what was published later first.
      */
@@ -37,8 +46,9 @@ final class Consumers {
 
     private record Awaited(QueueConsumer consumer, long untilMillis) {}
 
-    Consumers(boolean singleActive) {
+    Consumers(boolean singleActive, boolean isQuorum) {
         this.singleActive = singleActive;
+        this.takesOver = singleActive && isQuorum;
     }
 
     /** Whether a consumer can be taken on: not if one has the queue for itself, or wants it and cannot have it. */
@@ -53,6 +63,7 @@ final class Consumers {
         }
         all.add(consumer);
         roundRobin.enter(consumer);
+        findChallenger();
         resume(consumer);
     }
 
@@ -81,8 +92,9 @@ final class Consumers {
         }
         if (active != null && leaving.contains(active)) {
             active = singleActive ? successor() : null;
-            resume(active);
         }
+        findChallenger();
+        resume(active);
         return any;
     }
 
@@ -94,6 +106,7 @@ final class Consumers {
         awaited.clear();
         draining.clear();
         active = null;
+        challenger = null;
         return leaving;
     }
 
@@ -102,7 +115,7 @@ final class Consumers {
      * who only lack credit, and they ask for it.
      */
     @Nullable QueueConsumer next() {
-        if (isAwaiting()) {
+        if (challenger != null || isAwaiting()) {
             return null;
         }
         QueueConsumer consumer = roundRobin.first();
@@ -165,8 +178,19 @@ final class Consumers {
         roundRobin.join(consumer);
     }
 
-    /** Gives a consumer that lost its turn a new one, if it has room again and may be served. */
+    /** Gives a consumer that lost its turn a new one, if it has room again and may be served. A takeover that is due happens first. */
     void resume(@Nullable QueueConsumer consumer) {
+        QueueConsumer next = challenger;
+        if (next != null && active != null && active.unacknowledged == 0) {
+            roundRobin.leave(active);
+            active = next;
+            challenger = null;
+            rejoin(next);
+        }
+        rejoin(consumer);
+    }
+
+    private void rejoin(@Nullable QueueConsumer consumer) {
         if (consumer != null && consumer.hasRoom() && (active == null || active == consumer)) {
             roundRobin.join(consumer);
         }
@@ -182,6 +206,11 @@ final class Consumers {
 
     @Nullable QueueConsumer active() {
         return active;
+    }
+
+    private void findChallenger() {
+        QueueConsumer best = takesOver ? successor() : null;
+        challenger = best != null && active != null && best.priority() > active.priority() ? best : null;
     }
 
     /** Who becomes the single active consumer: of those with the highest priority the one that came first. */

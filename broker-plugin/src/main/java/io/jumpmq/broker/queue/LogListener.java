@@ -59,8 +59,23 @@ public interface LogListener {
      * @param bytes size of their bodies
      * @param seen entries up to this position may have been delivered before
      * @param dead those that died
+     * @param urgentCount how many of {@code count} are {@link Urgency#HIGH}
+     * @param urgentBytes size of their bodies
      */
-    record Recovered(long first, long last, int count, long bytes, long seen, List<Died> dead) {
+    record Recovered(
+            long first,
+            long last,
+            int count,
+            long bytes,
+            long seen,
+            List<Died> dead,
+            int urgentCount,
+            long urgentBytes) {
         public static final Recovered NOTHING = new Recovered(-1, -1, 0, 0, -1, List.of());
+
+        /** None of them is urgent. */
+        public Recovered(long first, long last, int count, long bytes, long seen, List<Died> dead) {
+            this(first, last, count, bytes, seen, dead, 0, 0);
+        }
     }
 }

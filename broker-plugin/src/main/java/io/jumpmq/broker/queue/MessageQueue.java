@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The rules are those of RabbitMQ 3.10's classic queues (rabbit_amqqueue_process, rabbit_queue_consumers,
  * rabbit_priority_queue), seen from outside. On purpose otherwise: a message that has expired is never delivered, even if
  * no timer told the queue; a single active consumer's successor starts without a further event; and a quorum queue, too,
- * puts a requeued message back to its place.
+ * puts a requeued message back to its place. A quorum queue has the priorities of RabbitMQ 4.2: see {@link Backlog} for those of
+ * messages, {@link Consumers} for those of consumers.
  *
  * <p>Times are milliseconds since the epoch.
  */
@@ -35,12 +36,11 @@ public final class MessageQueue {
     private final QueueCounters counters = new QueueCounters();
     private final QueueStorage storage;
     private final DeadLettering deadLetters;
-    private final Paging paging;
 
     private QueueSettings settings;
     private QueueLimits limits;
 
-    private final ReadyMessages ready;
+    private final Backlog ready;
     private long nextPosition;
 
     /** What is published since the start has positions from this one on. */
@@ -64,9 +64,6 @@ public final class MessageQueue {
     /** Whether it has another home now, where its consumers are and all that it has goes. */
     private boolean moving;
 
-    /** Positions up to this one may have been delivered before. */
-    private long seen = -1;
-
     /**
      * A queue without messages or consumers.
      *
@@ -77,11 +74,10 @@ public final class MessageQueue {
         this.name = name;
         this.output = output;
         this.log = log;
-        this.ready = new ReadyMessages(settings.maxPriority());
         this.storage = new QueueStorage(log);
         this.deadLetters = new DeadLettering(output, log, storage, counters);
-        this.paging = new Paging(ready, log, storage, output::keepBytes);
-        this.consumers = new Consumers(settings.singleActiveConsumer());
+        this.ready = new Backlog(settings, log, storage, output::keepBytes);
+        this.consumers = new Consumers(settings.singleActiveConsumer(), settings.quorum());
         this.settings = settings;
         this.limits = new QueueLimits(settings);
         deadLetters.adopt(settings);
@@ -103,7 +99,7 @@ public final class MessageQueue {
             return;
         }
         long position = Math.max(nextPosition, firstNewPosition);
-        QueueEntry entry = new QueueEntry(message, position, limits.expiry(message, nowMillis), priorityOf(message));
+        QueueEntry entry = newEntry(message, position, limits.expiry(message, nowMillis));
         if (wouldOverflow(entry)) {
             refuse(entry, ticket);
             return;
@@ -172,7 +168,7 @@ public final class MessageQueue {
             return null;
         }
         QueueEntry entry = ready.take();
-        seen = Math.max(seen, entry.position());
+        ready.markSeen(entry);
         countIfRedelivered(entry);
         if (noAck) {
             counters.gotNoAck++;
@@ -290,10 +286,7 @@ public final class MessageQueue {
     public int purge() {
         int count = ready.count() + deadLetters.count();
         deadLetters.purge();
-        paging.purge();
-        while (ready.count() > 0) {
-            storage.forget(ready.take());
-        }
+        ready.purge(unacked.positions(), storage::forget);
         consumers.endDrains(false);
         return count;
     }
@@ -308,6 +301,7 @@ public final class MessageQueue {
      */
     public List<QueueConsumer> dismiss() {
         moving = true;
+        ready.ignoreUrgency(true);
         unusedAtMillis = NEVER;
         return consumers.removeAll();
     }
@@ -325,6 +319,7 @@ public final class MessageQueue {
     /** The new home is lost: the queue stays. */
     public void stay(long nowMillis) {
         moving = false;
+        ready.ignoreUrgency(false);
         takeBackAll(nowMillis);
         renewLease(nowMillis);
     }
@@ -381,15 +376,11 @@ public final class MessageQueue {
         } else if (transfer.after() >= nextPosition) {
             ticket.refused();
         } else {
-            QueueEntry entry = new QueueEntry(
-                    delivery.message(),
-                    delivery.position(),
-                    transfer.expiresAtMillis(),
-                    priorityOf(delivery.message()));
+            QueueEntry entry = newEntry(delivery.message(), delivery.position(), transfer.expiresAtMillis());
             entry.acquiredCount = delivery.acquiredCount();
             entry.deliveryCount = delivery.deliveryCount();
             if (entry.redelivered()) {
-                seen = entry.position();
+                ready.markSeen(entry);
             }
             take(entry, ticket, nowMillis);
             if (entry.deliveryCount > 0 && entry.logged) {
@@ -551,8 +542,7 @@ public final class MessageQueue {
     /** When {@link #tick} has something to do; {@link Long#MAX_VALUE}: never. Any call may change it. */
     public long nextDeadline() {
         long ofQueue = Math.min(Math.min(unusedAtMillis, consumers.awaitedUntilMillis()), deadLetters.retryAtMillis());
-        boolean waitsForHead = paging.isHeadComing() || ((isLoadPutOff || paging.isStopped()) && !ready.isHeadHere());
-        return waitsForHead ? ofQueue : Math.min(ofQueue, ready.headExpiresAtMillis());
+        return Math.min(ofQueue, ready.nextExpiryMillis(isLoadPutOff));
     }
 
     public String name() {
@@ -595,7 +585,7 @@ public final class MessageQueue {
 
     /** What those take of memory that only the log has: their places in it, and large ones that are being loaded. */
     public long pagedOutFootprint() {
-        return (long) ready.pagedOutCount() * PLACE_BYTES + paging.comingBytes();
+        return (long) ready.pagedOutCount() * PLACE_BYTES + ready.comingBytes();
     }
 
     /** Size of their bodies. */
@@ -639,7 +629,7 @@ public final class MessageQueue {
 
     /** Whether it delivers nothing, for the next message cannot be read. */
     public boolean isStopped() {
-        return paging.isStopped();
+        return ready.isStopped();
     }
 
     /** The consumers in the order in which they came. */
@@ -708,7 +698,7 @@ public final class MessageQueue {
     private void takeBack(QueueEntry entry, boolean failed) {
         entry.acquiredCount++;
         entry.deliveryCount += failed ? 1 : 0;
-        if (settings.quorum() && entry.deliveryCount > settings.deliveryLimit().orElse(Integer.MAX_VALUE)) {
+        if (settings.quorum() && entry.deliveryCount > settings.deliveryLimit().orElse(output.defaultDeliveryLimit())) {
             die(entry, DeathReason.DELIVERY_LIMIT);
         } else {
             ready.restore(entry);
@@ -740,7 +730,7 @@ public final class MessageQueue {
     private void dropOverflow() {
         while (limits.requireDrop(ready.count(), ready.bytes())) {
             if (!ready.isHeadHere()) {
-                load(); // Then it goes on.
+                load(ready.paging()); // Then it goes on.
                 return;
             }
             die(ready.take(), DeathReason.MAXLEN);
@@ -749,19 +739,20 @@ public final class MessageQueue {
 
     /** Drops from the head what has expired. What has expired behind another message waits until it gets there. */
     private void dropExpired(long nowMillis) {
-        QueueEntry head = ready.head();
-        while (head != null && head.expiresAtMillis() <= nowMillis) {
-            die(ready.take(), DeathReason.EXPIRED);
-            head = ready.head();
+        for (QueueEntry head = ready.takeExpired(nowMillis); head != null; head = ready.takeExpired(nowMillis)) {
+            die(head, DeathReason.EXPIRED);
         }
-        if (head == null && ready.headExpiresAtMillis() <= nowMillis) {
-            loadUnlessHoarded(); // Then it goes on.
+        Paging due = ready.dueToExpire(nowMillis);
+        if (due != null) {
+            loadUnlessHoarded(due); // Then it goes on.
         }
     }
 
-    private int priorityOf(Message message) {
-        int highest = settings.maxPriority();
-        return highest == 0 ? 0 : Math.min(highest, message.header().priority());
+    private QueueEntry newEntry(Message message, long position, long expiresAtMillis) {
+        int priority = Math.min(settings.maxPriority(), message.header().priority());
+        QueueEntry entry = new QueueEntry(message, position, expiresAtMillis, priority);
+        entry.urgent = settings.quorum() && Urgency.of(message) == Urgency.HIGH;
+        return entry;
     }
 
     private void renewLease(long nowMillis) {
@@ -782,7 +773,7 @@ public final class MessageQueue {
             dropExpired(nowMillis);
         }
         readAhead();
-        consumers.endDrains(paging.isHeadComing());
+        consumers.endDrains(ready.paging().isHeadComing());
     }
 
     // What only the log has.
@@ -792,10 +783,7 @@ public final class MessageQueue {
         if (recovered.last() >= 0) {
             nextPosition = recovered.last() + 1;
             publishFrom(nextPosition);
-            seen = Math.min(recovered.seen(), recovered.last());
-        }
-        if (recovered.count() > 0) {
-            paging.recover(recovered);
+            ready.recover(recovered);
         }
         deadLetters.recover(recovered.dead());
     }
@@ -806,21 +794,7 @@ public final class MessageQueue {
      * come back.
      */
     public long noteSeen() {
-        if (settings.maxPriority() == 0) {
-            return seen;
-        }
-        if (unacked.count() > 0) {
-            return Long.MAX_VALUE; // Nobody can tell which.
-        }
-        long[] fresh = {ready.pagedOutCount() > 0 ? seen + 1 : nextPosition};
-        ready.forEach(entry -> fresh[0] = entry.redelivered() ? fresh[0] : Math.min(fresh[0], entry.position()));
-        ready.forEach(entry -> {
-            if (entry.redelivered() && entry.logged && entry.position() > fresh[0]) {
-                entry.deliveryCount = Math.max(1, entry.deliveryCount);
-                log.returned(entry);
-            }
-        });
-        return fresh[0] - 1;
+        return ready.noteSeen(unacked.count() > 0, nextPosition);
     }
 
     /** Whether, since the last time, messages came back, or died and are kept: only now can these be paged out. */
@@ -837,7 +811,7 @@ public final class MessageQueue {
     public void pageOut(long keepBytes) {
         if (log.loads() && !deleted) {
             deadLetters.pageOut();
-            paging.pageOut(keepBytes);
+            ready.pageOut(keepBytes);
         }
     }
 
@@ -850,35 +824,33 @@ public final class MessageQueue {
         if (ready.count() == 0 || ready.isHeadHere()) {
             return false;
         }
-        load();
-        return !paging.isStopped();
+        load(ready.paging());
+        return !ready.paging().isStopped();
     }
 
     /** Loads on while there are consumers and little is left. */
     private void readAhead() {
-        if (ready.pagedOutCount() > 0
-                && consumers.count() > 0
-                && (!ready.isHeadHere() || ready.frontBytes() < paging.loadBytes() / 2)) {
-            loadUnlessHoarded();
+        if (consumers.count() > 0 && ready.paging().isRunningLow()) {
+            loadUnlessHoarded(ready.paging());
         }
     }
 
     /** Whether nothing more is loaded for who acknowledges: memory is full, and with the next message they would hold more than a little. */
     public boolean isHoarded() {
-        return unacked.bytes() + storage.headerBytes() + paging.nextBytes() >= Paging.READ_AHEAD_BYTES
+        return unacked.bytes() + storage.headerBytes() + ready.paging().nextBytes() >= Paging.READ_AHEAD_BYTES
                 && !output.mayLoad();
     }
 
-    private void loadUnlessHoarded() {
+    private void loadUnlessHoarded(Paging paging) {
         if (isHoarded()) {
             isLoadPutOff = true;
         } else {
-            load();
+            load(paging);
         }
     }
 
     /** All that is loaded may die, and the log is read faster than dead letters are written. */
-    private void load() {
+    private void load(Paging paging) {
         if (output.takesDeadLetters()) {
             paging.load();
         } else {
@@ -889,31 +861,30 @@ public final class MessageQueue {
     /** What {@link MessageLog#load} was asked for. */
     public void loaded(LogListener.Loaded loaded, long nowMillis) {
         if (deadLetters.loaded(loaded, this::entryOf)) {
-            loaded.unreadable().forEach(paging::noteUnreadable);
+            loaded.unreadable().forEach(ready::noteUnreadable);
         }
-        if (deleted || !paging.loaded(loaded, this::entryOf)) {
+        if (deleted || !ready.loaded(loaded, this::entryOf)) {
             return;
         }
         dropOverflow();
         deliverReady(nowMillis);
         if (!ready.isHeadHere() && settings.maxPriority() > 0) {
-            paging.load(); // It needs all to know the first.
+            ready.paging().load(); // It needs all to know the first.
         }
     }
 
     private QueueEntry entryOf(LogListener.Stored stored) {
-        QueueEntry entry = new QueueEntry(
-                stored.message(), stored.position(), stored.expiresAtMillis(), priorityOf(stored.message()));
+        QueueEntry entry = newEntry(stored.message(), stored.position(), stored.expiresAtMillis());
         entry.logged = true;
         entry.persistent = isPersistent(stored.message());
-        entry.acquiredCount = Math.max(stored.deliveryCount(), stored.position() <= seen ? 1 : 0);
+        entry.acquiredCount = stored.deliveryCount();
         entry.deliveryCount = stored.deliveryCount();
         return entry;
     }
 
     private void deliver(QueueConsumer consumer, QueueEntry entry) {
         countIfRedelivered(entry);
-        seen = Math.max(seen, entry.position());
+        ready.markSeen(entry);
         consumer.windowBytes -= entry.message().footprint();
         if (consumer.needsCredit) {
             consumer.credit--;

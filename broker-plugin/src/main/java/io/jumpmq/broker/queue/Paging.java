@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -16,13 +17,14 @@ final class Paging {
     private static final int READ_AHEAD_MESSAGES = 4096;
 
     private final ReadyMessages ready;
+    private final Urgency urgency;
     private final MessageLog log;
     private final QueueStorage storage;
     private final LongSupplier keepBytes;
 
     private boolean loading;
 
-    /** Tells loads that are wanted from those that a purge has made void. */
+    /** Tells loads that are wanted from those that a purge has made void, and from those of the queue's other line. */
     private int loadTicket;
 
     /** Positions of messages that the log cannot read any more. It keeps what is left of them. */
@@ -30,9 +32,16 @@ final class Paging {
 
     private boolean stopped;
 
-    /** @param keepBytes {@link QueueOutput#keepBytes} */
-    Paging(ReadyMessages ready, MessageLog log, QueueStorage storage, LongSupplier keepBytes) {
+    /**
+     * Pages one line of a queue.
+     *
+     * @param urgency selects the line's messages in the log
+     * @param keepBytes its share of {@link QueueOutput#keepBytes}
+     */
+    Paging(ReadyMessages ready, Urgency urgency, MessageLog log, QueueStorage storage, LongSupplier keepBytes) {
         this.ready = ready;
+        this.urgency = urgency;
+        this.loadTicket = urgency == Urgency.HIGH ? 1 : 0;
         this.log = log;
         this.storage = storage;
         this.keepBytes = keepBytes;
@@ -48,8 +57,13 @@ final class Paging {
         return loading && !ready.isHeadHere();
     }
 
+    /** Whether something is paged out, and little is left in front of it. */
+    boolean isRunningLow() {
+        return ready.pagedOutCount() > 0 && (!ready.isHeadHere() || ready.frontBytes() < loadBytes() / 2);
+    }
+
     /** How much is loaded at a time: so little that it can stay. */
-    int loadBytes() {
+    private int loadBytes() {
         return (int) Math.max(1, Math.min(READ_AHEAD_BYTES, keepBytes.getAsLong() / 2));
     }
 
@@ -63,10 +77,13 @@ final class Paging {
         return loading && nextBytes() > READ_AHEAD_BYTES ? nextBytes() : 0;
     }
 
-    /** The log has these, from before a restart. */
-    void recover(LogListener.Recovered recovered) {
-        ready.recovered(recovered.first(), recovered.last(), recovered.count(), recovered.bytes());
-        storage.recovered(recovered.count(), recovered.bytes());
+    /** The log has so many of this line among these, from before a restart. */
+    void recover(LogListener.Recovered recovered, int count, long bytes) {
+        if (count == 0) {
+            return;
+        }
+        ready.recovered(recovered.first(), recovered.last(), count, bytes);
+        storage.recovered(count, bytes);
         load(1); // The head's expiry is to be known. No more: there may be thousands of queues.
     }
 
@@ -91,13 +108,14 @@ final class Paging {
     private void load(int maxMessages) {
         if (!loading && !stopped && ready.pagedOutCount() > 0) {
             loading = true;
-            log.load(ready.pagedOutFrom(), Math.min(maxMessages, ready.pagedOutRun()), loadBytes(), loadTicket);
+            log.load(
+                    ready.pagedOutFrom(), urgency, Math.min(maxMessages, ready.pagedOutRun()), loadBytes(), loadTicket);
         }
     }
 
     /** What is being loaded is not what comes next any more. */
     private void forgetLoad() {
-        loadTicket++;
+        loadTicket += 2;
         loading = false;
     }
 
@@ -146,10 +164,14 @@ final class Paging {
         unreadable.add(dead.position());
     }
 
-    /** Deletes all that only the log has. */
-    void purge() {
+    /**
+     * Deletes all that only the log has.
+     *
+     * @param deleteRange deletes from a first position to a last one
+     */
+    void purge(BiConsumer<Long, Long> deleteRange) {
         if (ready.pagedOutCount() > 0) {
-            ready.forEachPagedOutRange(log::deleteAll);
+            ready.forEachPagedOutRange(deleteRange);
             forgetLoad();
         }
         while (ready.pagedOutCount() > 0) {

@@ -28,6 +28,8 @@ public final class QueueEntry {
     boolean persistent;
     /** Whether its headers are counted among those that take memory. */
     boolean headersCounted;
+    /** Whether it belongs to the urgent line of a quorum queue: see {@link Backlog}. */
+    boolean urgent;
 
     @Nullable QueueConsumer consumer;
 

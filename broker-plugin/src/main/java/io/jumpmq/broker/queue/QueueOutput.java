@@ -14,6 +14,11 @@ public interface QueueOutput {
      */
     void deadLetter(QueueEntry entry, DeathReason reason);
 
+    /** The delivery limit of a quorum queue for which neither an argument nor a policy sets one; {@link Integer#MAX_VALUE}: none. */
+    default int defaultDeliveryLimit() {
+        return Integer.MAX_VALUE;
+    }
+
     /** A message has died, whatever becomes of it. For those who count. */
     default void died(DeathReason reason) {}
 

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rules of one queue, worked out from its arguments and the policies that apply to it.
  *
- * @param quorum whether it follows a quorum queue's rules: delivery counts, no priorities
+ * @param quorum whether it follows a quorum queue's rules: delivery counts, two priorities, takeover by consumer priority
  * @param autoDelete goes away with its last consumer
  * @param messageTtlMillis how long a message may wait; 0 means that it must be delivered at once
  * @param expiresMillis how long the queue may stay unused before it goes away
@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param deadLettersAtLeastOnce whether messages are kept until their dead letters are safe; else a dead letter that a
  *     queue refuses, or that leads nowhere, is lost
  * @param maxPriority 0: none; else priorities 0 to this
- * @param deliveryLimit how often a message may come back before it is dead-lettered
+ * @param deliveryLimit how often a message may come back before it is dead-lettered; empty: as often as the server says,
+ *     {@link Integer#MAX_VALUE}: any number of times
  * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery; empty: as long as the server says,
  *     0: for ever
  */

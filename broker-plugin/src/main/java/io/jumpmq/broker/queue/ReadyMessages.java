@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of a queue that wait to be delivered, in the order in which they will be: by priority, and within one
+ * The messages of one line of a {@link Backlog} that wait to be delivered, in the order in which they will be: by priority, and within one
  * priority as they were published, wherever they have been in between.
  *
  * <p>Messages leave at the head only. So one that comes back was published before every one that has not been away: the
@@ -99,7 +99,7 @@ final class ReadyMessages {
         return pagedOutReturns.isEmpty() ? pagedOut.count : pagedOutReturns.firstRun();
     }
 
-    /** Tells ranges of positions, first and last, that hold all that is paged out and nothing else of this queue that lives. */
+    /** Tells ranges of positions, first and last, that hold all that is paged out and nothing else of this line that lives. */
     void forEachPagedOutRange(BiConsumer<Long, Long> visitor) {
         pagedOutReturns.forEachRun(visitor);
         if (pagedOut.count > 0) {
@@ -142,6 +142,18 @@ final class ReadyMessages {
         QueueEntry head = rank == null ? null : rank.head();
         boolean isPagedOut = head != null && !pagedOutReturns.isEmpty() && pagedOutReturns.first() < head.position();
         return isPagedOut ? null : head;
+    }
+
+    /** The head's position, or a lower bound of it while it is paged out. Something must be ready. */
+    long headPosition() {
+        QueueEntry head = head();
+        return head == null ? pagedOutFrom() : head.position();
+    }
+
+    /** Whether messages of the lowest priority came back, in memory or paged out. */
+    boolean hasReturns() {
+        Rank rank = ranks[0];
+        return !pagedOutReturns.isEmpty() || (rank != null && rank.returned != null && !rank.returned.isEmpty());
     }
 
     /** When the head expires; long ago while that is not known, for it is paged out. */

@@ -2,7 +2,10 @@ package io.jumpmq.broker.queue;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +80,13 @@ final class UnackedMessages {
             entry = entries[at];
         }
         return at;
+    }
+
+    NavigableSet<Long> positions() {
+        return Arrays.stream(entries)
+                .filter(Objects::nonNull)
+                .map(QueueEntry::position)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Takes all out, in no order. */

@@ -35,6 +35,9 @@ class PagingTest {
         /** What it keeps and cannot read. */
         final Set<Long> damaged = new HashSet<>();
 
+        /** A quorum queue's range may take messages of its other line along, which are purged next. */
+        private final Set<Long> inDeletedRange = new HashSet<>();
+
         long now = NOW;
 
         /** How many messages it has given back. */
@@ -53,11 +56,16 @@ class PagingTest {
 
         @Override
         public void delete(long position) {
-            assertThat(kept.remove(position)).as("deleted once").isNotNull();
+            assertThat(kept.remove(position) != null || inDeletedRange.remove(position))
+                    .as("deleted once")
+                    .isTrue();
         }
 
         @Override
         public void deleteAll(long first, long last) {
+            if (Objects.requireNonNull(queue).settings().quorum()) {
+                inDeletedRange.addAll(kept.subMap(first, true, last, true).keySet());
+            }
             kept.subMap(first, true, last, true).clear();
         }
 
@@ -90,9 +98,10 @@ class PagingTest {
         }
 
         @Override
-        public void load(long from, int maxMessages, int maxBytes, int ticket) {
+        public void load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket) {
             loads.add(() -> {
                 List<LogListener.Stored> found = kept.tailMap(from, true).values().stream()
+                        .filter(one -> urgency.selects(Urgency.of(one.message())))
                         .limit(Math.min(7, maxMessages))
                         .toList();
                 read += found.size();

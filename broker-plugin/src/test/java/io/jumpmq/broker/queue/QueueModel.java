@@ -145,7 +145,18 @@ final class QueueModel implements QueueSubject {
                 && !client.asked
                 && client.unwritten < QueuePort.WINDOW_BYTES
                 && (terms.noAck() || terms.prefetch() == 0 || heldBy(client) < terms.prefetch())
-                && (active == null || active == client);
+                && (active == null || (active == client && challenger() == null));
+    }
+
+    /** In a quorum queue, the first of the highest priority if that is above the single active consumer's. */
+    private @Nullable Client challenger() {
+        if (active == null || !settings.quorum() || !settings.singleActiveConsumer()) {
+            return null;
+        }
+        return present().stream()
+                .filter(client -> client.terms.priority() > active.terms.priority())
+                .min(Comparator.comparingInt(client -> -client.terms.priority()))
+                .orElse(null);
     }
 
     // Messages.
@@ -496,6 +507,10 @@ final class QueueModel implements QueueSubject {
 
     /** Who can be served again lines up at the end. */
     private void lineUp() {
+        if (challenger() != null && heldBy(active) == 0) {
+            active.inLine = false;
+            active = challenger();
+        }
         for (Client client : clients.values()) {
             if (mayBeServed(client) && !client.inLine) {
                 client.inLine = true;

@@ -31,6 +31,22 @@ class QuorumRulesTest {
     }
 
     @Test
+    void theServersDefaultLimitIsForQuorumQueuesThatSetNone() {
+        assertThat(readyAfterTwoReturns(Rules.plain().quorum())).isZero();
+        assertThat(readyAfterTwoReturns(Rules.plain().quorum().deliveryLimit(Integer.MAX_VALUE)))
+                .isOne();
+        assertThat(readyAfterTwoReturns(Rules.plain())).isOne();
+    }
+
+    private int readyAfterTwoReturns(Rules rules) {
+        QueueUnderTest test = new QueueUnderTest(rules);
+        test.output.defaultDeliveryLimit = 1;
+        test.publish("a");
+        comeBack(test, 2);
+        return test.queue.ready();
+    }
+
+    @Test
     void limitItselfMayBeReached() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().quorum().deliveryLimit(2));
         test.publish("a");

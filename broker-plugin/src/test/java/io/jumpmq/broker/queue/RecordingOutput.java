@@ -11,6 +11,13 @@ final class RecordingOutput implements QueueOutput {
     final List<QueueEntry> deadEntries = new ArrayList<>();
     final List<UnusedReason> unused = new ArrayList<>();
 
+    int defaultDeliveryLimit = Integer.MAX_VALUE;
+
+    @Override
+    public int defaultDeliveryLimit() {
+        return defaultDeliveryLimit;
+    }
+
     @Override
     public void deadLetter(QueueEntry entry, DeathReason reason) {
         deadLetters.add(RecordingChannel.body(entry.message()) + " " + reason.text());
