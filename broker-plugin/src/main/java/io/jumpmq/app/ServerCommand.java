@@ -207,9 +207,7 @@ final class ServerCommand implements Callable<Integer> {
         long max = (long) (heap * MAX_HEAP_SHARE);
         long wanted =
                 settings.find(Options.MEMORY_BYTES).orElseGet(() -> (long) (heap * settings.get(Options.MEMORY_SHARE)));
-        if (wanted > max && !settings.isSet(Options.MEMORY_BYTES)) {
-            LOG.warn("{} is above the maximum: {} applies", Options.MEMORY_SHARE.key(), MAX_HEAP_SHARE);
-        } else if (wanted > max) {
+        if (wanted > max) {
             LOG.warn(
                     "{} = {} is more than this Java has: its heap is {} bytes (-Xmx). Messages get {} of it.",
                     Options.MEMORY_BYTES.key(),

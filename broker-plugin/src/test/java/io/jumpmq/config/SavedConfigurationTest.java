@@ -94,8 +94,7 @@ class SavedConfigurationTest {
         "handshake_timeout, 3600000, 3600000",
         "tcp_listen_options.send_timeout, 4294967295, 2147483647",
         "connection_max, 4294967295, 1000000",
-        "management.cors.max_age, 31536000, 86400",
-        "vm_memory_high_watermark.relative, 1, 1"
+        "management.cors.max_age, 31536000, 86400"
     })
     void aVeryLargeBoundIsTakenOrCappedWithAWarning(String key, String given, String applied) throws IOException {
         Settings settings = read(key + " = " + given);
