@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /** Prints the slowest test classes of a Maven run. Arguments: the build directory and the instant when the run began. */
 public final class SlowestTests {
     private static final int SHOWN = 10;
-    private static final Pattern SUMMARY = Pattern.compile("Time elapsed: ([\\d.]+) s.* in (\\S+)");
+    private static final Pattern SUMMARY = Pattern.compile("Time elapsed: ([\\d.]+) s");
 
     private record Timing(double seconds, String testClass) {}
 
@@ -26,7 +26,8 @@ public final class SlowestTests {
         for (Path report : reportsSince(began, Path.of(arguments[0]))) {
             Matcher summary = SUMMARY.matcher(Files.readString(report, StandardCharsets.ISO_8859_1));
             if (summary.find()) {
-                timings.add(new Timing(Double.parseDouble(summary.group(1)), summary.group(2)));
+                String testClass = report.getFileName().toString().replace(".txt", "");
+                timings.add(new Timing(Double.parseDouble(summary.group(1)), testClass));
             }
         }
         if (timings.isEmpty()) {
