@@ -10,6 +10,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.store.StoreInspection;
 import io.jumpmq.store.TornTail;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
@@ -27,11 +28,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes on this machine, and something wrong with their files. */
+@Tag("slow")
 class ClusterDisksIT {
     private static final int KILLS = Integer.getInteger("cluster.kills", 3);
 
@@ -159,7 +162,7 @@ class ClusterDisksIT {
             channel.queueDeclare("before", true, false, false, Map.of());
             channel.confirmSelect();
             channel.basicPublish("", "before", MessageProperties.PERSISTENT_BASIC, "kept".getBytes(UTF_8));
-            channel.waitForConfirmsOrDie(20_000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
         damaged.kill();
         Path whole = folder.resolve("whole");

@@ -25,10 +25,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes on this machine: whoever is asked, killed, stopped and started again, all nodes send each key to the same queue. */
+@Tag("slow")
 class ClusterIT {
     private static final int KEYS = 100_000;
 

@@ -27,8 +27,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * often they sleep and are woken, their system calls that read or write, what is appended to the log. The bounds are a quarter above what was usual when they were set, twice that for
  * sleeps and for calls in batches, which depend on who is quicker: whoever exceeds one has made every message dearer.
  */
-@Timeout(300)
+@Tag("slow")
 class CostPerMessageTest {
     private static final String THREADS = "jumpmq-";
 

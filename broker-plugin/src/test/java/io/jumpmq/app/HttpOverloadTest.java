@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A broker with a small heap while many clients of HTTP keep it busy in every way that costs them little. Others are served all the
  * time: no failure, and hardly ever a wait. Whoever is too slow is cut off.
  */
+@Tag("slow")
 class HttpOverloadTest {
     private static final int OF_EACH_KIND = 30;
     private static final int FLOOD = 1_500;

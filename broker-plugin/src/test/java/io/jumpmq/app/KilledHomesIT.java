@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code -Dhomes.kills=…} and {@code -Dhomes.seed=…} for more kills, and for others.
  */
+@Tag("slow")
 class KilledHomesIT {
     private static final int KILLS = Integer.getInteger("homes.kills", 4);
     private static final long SEED = Long.getLong("homes.seed", 20_261_219);

@@ -8,6 +8,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.testing.Timeouts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,10 +26,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes, and clients on each: queues go from node to node under load, and while their homes are killed. */
+@Tag("slow")
 class MovingQueueIT {
     private static final int QUEUES = 3;
     private static final int KEYS = 50;
@@ -168,7 +171,7 @@ class MovingQueueIT {
                     String key = node.name + "." + sent % KEYS;
                     channel.basicPublish("ring", key, persistent, text(sent++));
                 }
-                channel.waitForConfirmsOrDie(TimeUnit.SECONDS.toMillis(30));
+                channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             }
         }
         return sent;

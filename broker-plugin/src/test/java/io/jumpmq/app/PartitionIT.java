@@ -17,10 +17,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes with faults between them, or that stand still; all the while, clients make a {@link CatalogHistory}. */
+@Tag("slow")
 class PartitionIT {
     private static final int PARTITION_SECONDS = 30;
     private static final String SPARE_BINDINGS = "bindings/%2F/e/orders/q/spare";

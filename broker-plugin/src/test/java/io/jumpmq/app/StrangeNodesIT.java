@@ -15,10 +15,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Processes that do not belong to a cluster, or not any more: they stay outside, and both sides say why, once. */
+@Tag("slow")
 class StrangeNodesIT {
     @TempDir
     private Path folder = Path.of("");

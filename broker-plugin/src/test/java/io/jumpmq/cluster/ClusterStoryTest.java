@@ -15,7 +15,13 @@ class ClusterStoryTest {
 
     @Test
     void allNodesComeToTheSame() {
-        run(Long.getLong("cluster.seed", 1), Integer.getInteger("cluster.seeds", 200));
+        run(Long.getLong("cluster.seed", 1), Integer.getInteger("cluster.seeds", 30));
+    }
+
+    @Test
+    @Tag("slow")
+    void allNodesComeToTheSameWithMoreSeeds() {
+        run(31, 170);
     }
 
     @Test

@@ -30,6 +30,12 @@ class RaftSimulationTest {
     }
 
     @Test
+    @Tag("slow")
+    void whatWasAnsweredStaysWithMoreSeeds() {
+        run(26, 225);
+    }
+
+    @Test
     @Tag("long")
     void whatWasAnsweredStaysInTheLongRun() {
         run(100_000, 10_000);

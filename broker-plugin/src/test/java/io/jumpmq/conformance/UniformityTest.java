@@ -14,6 +14,7 @@ import com.rabbitmq.qpid.protonj2.client.Sender;
 import com.rabbitmq.qpid.protonj2.client.Tracker;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.testing.Timeouts;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Date;
@@ -24,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import org.apache.commons.math3.stat.inference.ChiSquareTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -60,6 +62,7 @@ class UniformityTest {
 
     @Test
     @JumpMqOnly("jump is the default here")
+    @Tag("slow")
     void byHeader() throws Exception {
         spreadEvenly(
                 Map.of("hash-header", "customer"),
@@ -70,6 +73,7 @@ class UniformityTest {
 
     @Test
     @JumpMqOnly("jump is the default here")
+    @Tag("slow")
     void byMessageId() throws Exception {
         spreadEvenly(
                 Map.of("hash-property", "message_id"),
@@ -80,6 +84,7 @@ class UniformityTest {
 
     @Test
     @JumpMqOnly("jump is the default here")
+    @Tag("slow")
     void byCorrelationId() throws Exception {
         spreadEvenly(
                 Map.of("hash-property", "correlation_id"),
@@ -91,6 +96,7 @@ class UniformityTest {
     @Test
     @JumpMqOnly("jump is the default here")
     @SuppressWarnings("JavaUtilDate") // That is what the client takes.
+    @Tag("slow")
     void byTimestamp() throws Exception {
         spreadEvenly(
                 Map.of("hash-property", "timestamp"),
@@ -101,6 +107,7 @@ class UniformityTest {
 
     @Test
     @JumpMqOnly("jump is the default here")
+    @Tag("slow")
     void byRoutingKeyOverAmqp10() throws Exception {
         ConnectionFactory factory = BrokerUnderTest.factory();
         ConnectionOptions login = new ConnectionOptions().user("guest").password("guest");
@@ -116,7 +123,7 @@ class UniformityTest {
                             sent.add(sender.send(Message.create(BODY).to("/exchanges/" + exchange + "/" + key))),
                     () -> {
                         for (Tracker message : sent) {
-                            message.awaitAccepted(30, TimeUnit.SECONDS);
+                            message.awaitAccepted(Timeouts.SECONDS, TimeUnit.SECONDS);
                         }
                     });
         }
@@ -140,7 +147,7 @@ class UniformityTest {
                     carrier.put(properties, key);
                     channel.basicPublish(exchange, routingKey.apply(key), properties.build(), BODY);
                 },
-                () -> channel.waitForConfirmsOrDie(30_000));
+                () -> channel.waitForConfirmsOrDie(Timeouts.MILLIS));
     }
 
     private void spreadEvenly(

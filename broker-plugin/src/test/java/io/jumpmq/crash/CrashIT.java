@@ -41,6 +41,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,6 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dcrash.rounds=…} and {@code -Dcrash.seed=…} for more, and for others; {@code -Dcrash.stops=true} for stops
  * under load instead of kills.
  */
+@Tag("slow")
 class CrashIT {
     private static final int ROUNDS = Integer.getInteger("crash.rounds", 60);
     private static final long SEED = Long.getLong("crash.seed", 20_261_121);

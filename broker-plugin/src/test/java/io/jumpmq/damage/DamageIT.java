@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Ddamage.rounds=…}, {@code -Ddamage.bases=…} and {@code -Ddamage.seed=…} for more, and for others; {@code
  * -Ddamage.folder=…} for a faster disk. What a violation was found in is kept in {@code target/damage}.
  */
+@Tag("slow")
 class DamageIT {
     private static final int ROUNDS = Integer.getInteger("damage.rounds", 100);
     private static final int BASES = Integer.getInteger("damage.bases", 6);

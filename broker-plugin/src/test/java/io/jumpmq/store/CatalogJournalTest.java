@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -357,6 +358,7 @@ class CatalogJournalTest {
 
     /** Large enough for several records, and for the power to go between any two of its sectors. */
     @Test
+    @Tag("slow")
     void aDecisionComesBackWholeOrNotAtAll() throws IOException {
         int whole = 0;
         int none = 0;

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -260,6 +261,7 @@ class DiskFaultsTest {
     }
 
     @Test
+    @Tag("slow")
     void whateverCallFailsNothingPromisedIsLostAndTheTableIsRight() throws IOException {
         Life before = undisturbed();
         List<String> table = new ArrayList<>();

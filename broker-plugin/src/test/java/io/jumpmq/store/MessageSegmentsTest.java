@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -259,6 +260,7 @@ class MessageSegmentsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Tag("slow")
     void whatWasFlushedSurvivesAPowerLossAtAnyMoment(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         Ledger ledger = new Ledger();
@@ -287,6 +289,7 @@ class MessageSegmentsTest {
     }
 
     @Test
+    @Tag("slow")
     void everyPrefixOfAWorkloadIsCrashedOnce() throws IOException {
         int total = run(Integer.MAX_VALUE, new Ledger(), new SimulatedDisk());
         assertThat(total).isGreaterThan(200);

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -81,6 +82,7 @@ class RepairFaultsTest {
     }
 
     @Test
+    @Tag("slow")
     void aRepairThatIsBrokenOffAnywhereIsBegunAgain() throws IOException {
         StoreFiles found = new Life(SEED).files.copy();
         Map<String, byte[]> damaged = damage(found);

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -208,6 +209,7 @@ class StoreDamageTest {
     }
 
     @Test
+    @Tag("slow")
     void anyDamageIsRefusedHarmlessOrSetAside() throws IOException {
         List<Life> lives = new ArrayList<>();
         for (int i = 0; i < 5; i++) {

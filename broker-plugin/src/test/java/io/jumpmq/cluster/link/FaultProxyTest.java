@@ -9,9 +9,11 @@ import io.jumpmq.cluster.link.Links.Service;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Links when there is something between the nodes. */
+@Tag("slow")
 class FaultProxyTest {
     /** The one who cannot be heard has no way to say goodbye; the others go on, and it is back soon after all is mended. */
     @Test

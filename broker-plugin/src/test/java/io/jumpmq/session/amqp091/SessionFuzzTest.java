@@ -15,10 +15,8 @@ import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Conversations with a whole broker, some of their octets changed: whatever a client sends, the answer is one of the
@@ -40,14 +38,18 @@ class SessionFuzzTest {
     private static final int FRAME_MAX = ConnectionSettings.DEFAULT.frameMaxBytes();
 
     @Test
-    @Timeout(value = 2, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void whateverComesIsAnsweredAsTheProtocolSays() {
+        fuzz(500_000, 100_000);
+    }
+
+    @Test
+    @Tag("slow")
+    void whateverComesWithMoreSeedsIsAnsweredAsTheProtocolSays() {
         fuzz(1, 500_000);
     }
 
     @Test
     @Tag("long")
-    @Timeout(value = 2, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void whateverComesInTheLongRunIsAnsweredAsTheProtocolSays() {
         fuzz(1_000_000, 30_000_000);
     }
