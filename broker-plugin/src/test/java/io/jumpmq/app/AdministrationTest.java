@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.testing.Timeouts;
 import io.jumpmq.value.AmqpException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ class AdministrationTest {
         for (int i = 0; i < count; i++) {
             channel.basicPublish("", queue, null, String.valueOf(i).getBytes(UTF_8));
         }
-        channel.waitForConfirmsOrDie(10_000);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
     }
 
     @Test

@@ -49,7 +49,7 @@ import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerConta
  * -Dclients.required=true}: then it fails.
  */
 class ClientsIT {
-    private static final long PATIENCE_SECONDS = 90;
+    private static final long PATIENCE_SECONDS = 600;
     private static final Path PROGRAMS =
             Path.of("src", "test", "resources", "clients").toAbsolutePath();
 

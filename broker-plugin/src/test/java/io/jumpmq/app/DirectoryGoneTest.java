@@ -11,6 +11,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.store.StoreSettings;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -146,7 +147,7 @@ class DirectoryGoneTest {
     }
 
     private void requireTold(String named) {
-        await().atMost(Duration.ofSeconds(20)).until(() -> !failures.isEmpty());
+        await().until(() -> !failures.isEmpty());
         assertThat(failures).hasSize(1);
         assertThat(failures.get(0))
                 .isInstanceOf(IOException.class)
@@ -174,7 +175,7 @@ class DirectoryGoneTest {
             channel.confirmSelect();
             channel.queueDeclare("kept", true, false, false, null);
             publish(channel);
-            channel.waitForConfirmsOrDie(20_000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             deed.doTo(folder.resolve("data"));
             publish(channel);
             assertThatThrownBy(() -> channel.waitForConfirms(1_000)).isInstanceOf(TimeoutException.class);

@@ -15,6 +15,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.jumpmq.testing.Timeouts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -108,7 +109,7 @@ class ExchangePluginTest {
         for (int i = 0; i < KEYS; i++) {
             channel.basicPublish("sharded", "key" + i, MessageProperties.PERSISTENT_BASIC, ("key" + i).getBytes(UTF_8));
         }
-        channel.waitForConfirmsOrDie(10_000);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         Map<String, String> ways = new TreeMap<>();
         for (String queue : List.of("q1", "q2", "q3", "rest")) {
             for (GetResponse got = get(queue); got != null; got = get(queue)) {
@@ -238,7 +239,7 @@ class ExchangePluginTest {
         channel.addReturnListener(message -> returned.add(message.getReplyText()));
         channel.confirmSelect();
         channel.basicPublish("sharded", "k", true, null, new byte[0]);
-        channel.waitForConfirmsOrDie(10_000);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         await().until(() -> returned.equals(List.of("NO_ROUTE")));
     }
 

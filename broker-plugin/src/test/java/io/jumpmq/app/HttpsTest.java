@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.jumpmq.testing.Timeouts;
 import io.jumpmq.transport.Tls;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -135,7 +136,7 @@ class HttpsTest {
         try (JumpMq broker = builder().management(ANY_PORT, lasting.tls()).start()) {
             for (int i = 0; i < 20; i++) {
                 try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.managementPort())) {
-                    socket.setSoTimeout(10_000);
+                    socket.setSoTimeout(Timeouts.MILLIS);
                     socket.getOutputStream()
                             .write("GET /api/overview HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(UTF_8));
                     assertThat(answer(socket)).doesNotContain("HTTP/");

@@ -9,6 +9,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -166,7 +167,7 @@ class OneViewTest {
             channel.confirmSelect();
             channel.basicPublish("", "here", null, new byte[7]);
             channel.basicPublish("", "there", null, new byte[7]);
-            channel.waitForConfirmsOrDie(TimeUnit.SECONDS.toMillis(30));
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
         for (int i = 0; i < 3; i++) {
             JsonNode queues = get(i, "queues?sort=name");
@@ -205,7 +206,7 @@ class OneViewTest {
                                             + URLEncoder.encode(name, UTF_8).replace("+", "%20"))
                             .statusCode())
                     .isEqualTo(204);
-            assertThat(closed.await(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(closed.await(Timeouts.SECONDS, TimeUnit.SECONDS)).isTrue();
             assertThat(near.isOpen()).isTrue();
         }
     }

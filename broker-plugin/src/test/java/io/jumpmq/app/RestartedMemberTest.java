@@ -6,6 +6,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
+import io.jumpmq.testing.Timeouts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RestartedMemberTest {
     private static final int MESSAGES = 50;
     private static final int TTL_MILLIS = 3_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration PATIENCE = Timeouts.DURATION;
 
     private static Connection connect(JumpMq node) throws Exception {
         ConnectionFactory factory = new ConnectionFactory();

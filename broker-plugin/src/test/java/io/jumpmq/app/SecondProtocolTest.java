@@ -13,6 +13,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.session.PingProtocol;
 import io.jumpmq.session.Protocol;
 import io.jumpmq.session.amqp091.Amqp091;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -85,7 +86,7 @@ class SecondProtocolTest {
     }
 
     private static Socket patient(Socket socket) throws IOException {
-        socket.setSoTimeout(10_000);
+        socket.setSoTimeout(Timeouts.MILLIS);
         return socket;
     }
 
@@ -196,7 +197,7 @@ class SecondProtocolTest {
             assertThat(fetched.getProps().getHeaders()).containsOnlyKeys("from");
             BlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
             channel.basicConsume("consumed", true, (tag, delivery) -> deliveries.add(delivery), tag -> {});
-            Delivery consumed = deliveries.poll(10, TimeUnit.SECONDS);
+            Delivery consumed = deliveries.poll(Timeouts.SECONDS, TimeUnit.SECONDS);
             assertThat(consumed.getBody()).asString(UTF_8).isEqualTo("hello");
             assertThat(consumed.getProperties().getHeaders()).containsOnlyKeys("from", "x-delivery-count");
         }
@@ -217,7 +218,7 @@ class SecondProtocolTest {
             channel.basicConsume("dead", true, (tag, delivery) -> deliveries.add(delivery), tag -> {});
             put(channel, "hello", "short");
             put(channel, "hello", "short");
-            Delivery letter = deliveries.poll(10, TimeUnit.SECONDS);
+            Delivery letter = deliveries.poll(Timeouts.SECONDS, TimeUnit.SECONDS);
             assertThat(letter.getBody()).asString(UTF_8).isEqualTo("hello");
             assertThat(letter.getProperties().getHeaders()).containsKeys("from", "x-death");
         }
@@ -231,7 +232,7 @@ class SecondProtocolTest {
             put(channel, "ping's", "q");
             channel.confirmSelect();
             channel.basicPublish("", "q", MessageProperties.PERSISTENT_BASIC, "amqp's".getBytes(UTF_8));
-            channel.waitForConfirmsOrDie(10_000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
         restart(new Amqp091(), new PingProtocol());
         try (Connection connection = amqp();
@@ -251,7 +252,7 @@ class SecondProtocolTest {
             put(channel, "ping's", "q");
             channel.confirmSelect();
             channel.basicPublish("", "q", MessageProperties.PERSISTENT_BASIC, "amqp's".getBytes(UTF_8));
-            channel.waitForConfirmsOrDie(10_000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
         restart(new Amqp091());
         try (Connection connection = amqp();

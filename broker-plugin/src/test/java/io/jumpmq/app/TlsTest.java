@@ -11,6 +11,7 @@ import com.rabbitmq.qpid.protonj2.client.Client;
 import com.rabbitmq.qpid.protonj2.client.ConnectionOptions;
 import com.rabbitmq.qpid.protonj2.client.Message;
 import io.jumpmq.amqp.Opening;
+import io.jumpmq.testing.Timeouts;
 import io.jumpmq.transport.Tls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -88,7 +89,7 @@ class TlsTest {
             client.connect("localhost", broker.port(), options)
                     .openSender("/queues/" + queue)
                     .send(Message.create(large))
-                    .awaitAccepted(10, TimeUnit.SECONDS);
+                    .awaitAccepted(Timeouts.SECONDS, TimeUnit.SECONDS);
             assertThat(channel.basicGet(queue, true).getBody()).isEqualTo(large);
         }
     }
@@ -116,7 +117,7 @@ class TlsTest {
         try (JumpMq broker = start(server.tls())) {
             for (int i = 0; i < 20; i++) {
                 try (Socket socket = server.trust().getSocketFactory().createSocket("localhost", broker.port())) {
-                    socket.setSoTimeout(10_000);
+                    socket.setSoTimeout(Timeouts.MILLIS);
                     sendBulk(socket);
                     InputStream in = socket.getInputStream();
                     assertThat(in.readNBytes(8)).containsExactly('A', 'M', 'Q', 'P', 0, 0, 9, 1);
@@ -137,7 +138,7 @@ class TlsTest {
                         server.trust().getSocketFactory().createSocket(plain, "localhost", broker.port(), false)) {
             ByteBuf opening = Unpooled.buffer();
             Opening.write(opening, 1, 0);
-            secure.setSoTimeout(10_000);
+            secure.setSoTimeout(Timeouts.MILLIS);
             secure.getOutputStream().write(ByteBufUtil.getBytes(opening));
 
             secure.shutdownOutput();

@@ -12,6 +12,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.ctl.CtlCommand;
+import io.jumpmq.testing.Timeouts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,7 +23,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -114,11 +114,11 @@ class NodeCommandsTest {
             channel.queueDeclare("kept", true, false, false, null);
             channel.queueDeclare("passing", false, false, false, null);
             channel.basicPublish("", "kept", MessageProperties.PERSISTENT_BASIC, "m".getBytes(UTF_8));
-            channel.waitForConfirmsOrDie(10_000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             ok("set_policy", "p", "^kept$", "{\"max-length\":7}");
 
             assertThat(ok("stop_app")).startsWith("Stopping rabbit application on node jumpmq@");
-            assertThat(goodbye.get(10, TimeUnit.SECONDS)).contains("320");
+            assertThat(goodbye.get(Timeouts.SECONDS, TimeUnit.SECONDS)).contains("320");
         } catch (AlreadyClosedException e) {
             // It is closed: that was the point.
         }
@@ -178,11 +178,11 @@ class NodeCommandsTest {
             assertThat(ok("set_vm_memory_high_watermark", "0"))
                     .matches("Setting memory threshold on jumpmq@.* to 0 ...\n");
             channel.basicPublish("", "q", null, new byte[1]);
-            assertThat(blocked.get(10, TimeUnit.SECONDS)).contains("memory");
+            assertThat(blocked.get(Timeouts.SECONDS, TimeUnit.SECONDS)).contains("memory");
             assertThat(run("check_alarms").err()).contains("Memory alarm on node");
 
             ok("set_vm_memory_high_watermark", "absolute", "100MB");
-            assertThat(unblocked.get(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(unblocked.get(Timeouts.SECONDS, TimeUnit.SECONDS)).isTrue();
             ok("check_alarms");
             assertThat(ok("status")).contains("Memory high watermark: 0.1000 gb");
         }
@@ -202,14 +202,14 @@ class NodeCommandsTest {
             channel.queueDeclare("q", true, false, false, null);
 
             ok("set_disk_free_limit", "1000000TB");
-            Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> {
+            Awaitility.await().until(() -> {
                 channel.basicPublish("", "q", MessageProperties.PERSISTENT_BASIC, new byte[1]);
                 return blocked.isDone();
             });
             assertThat(unblocked).isNotDone();
             assertThat(run("check_alarms").err()).contains("disk space alarm");
             ok("set_disk_free_limit", "mem_relative", "0");
-            assertThat(unblocked.get(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(unblocked.get(Timeouts.SECONDS, TimeUnit.SECONDS)).isTrue();
         }
     }
 

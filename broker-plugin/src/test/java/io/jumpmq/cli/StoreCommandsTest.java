@@ -8,6 +8,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -45,7 +46,7 @@ class StoreCommandsTest {
                 channel.basicPublish(
                         "", "kept", MessageProperties.MINIMAL_PERSISTENT_BASIC, ("message " + i).getBytes(UTF_8));
             }
-            channel.waitForConfirmsOrDie(10_000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
     }
 

@@ -8,6 +8,7 @@ import com.rabbitmq.client.amqp.Environment;
 import com.rabbitmq.client.amqp.Message;
 import com.rabbitmq.client.amqp.Publisher;
 import com.rabbitmq.client.amqp.impl.AmqpEnvironmentBuilder;
+import io.jumpmq.testing.Timeouts;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /** A connection for each test by RabbitMQ's own client of AMQP 1.0, to the broker of {@link BrokerUnderTest}. */
 final class Amqp10Client implements BeforeEachCallback, AfterEachCallback {
-    static final int PATIENCE_SECONDS = 10;
+    static final int PATIENCE_SECONDS = Timeouts.SECONDS;
 
     private @Nullable Environment environment;
     private @Nullable Connection connection;

@@ -10,6 +10,7 @@ import com.rabbitmq.client.amqp.AmqpException;
 import com.rabbitmq.client.amqp.Management;
 import com.rabbitmq.client.amqp.Message;
 import com.rabbitmq.client.amqp.Publisher;
+import io.jumpmq.testing.Timeouts;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -186,7 +187,7 @@ class Amqp10ManagementTest {
                     context.accept();
                 })
                 .build();
-        Message letter = letters.poll(Amqp10Client.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        Message letter = letters.poll(Timeouts.SECONDS, TimeUnit.SECONDS);
         assertThat(letter).as("a dead letter").isNotNull();
         assertThat(letter.body()).asString(UTF_8).isEqualTo("hello");
         assertThat(letter.property("color")).isEqualTo("red");

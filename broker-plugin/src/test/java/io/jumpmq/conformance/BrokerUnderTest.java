@@ -13,6 +13,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.impl.DefaultExceptionHandler;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +32,6 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /** A connection and a channel for each test, to a broker that all tests share; what a test declares goes with it. */
 final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
-    private static final int PATIENCE_SECONDS = 5;
 
     /** Stopped with the process: starting one for each test would test starting. */
     private static final class Embedded {
@@ -99,10 +99,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
     }
 
     static ConditionFactory await() {
-        return Awaitility.await()
-                .pollDelay(0, TimeUnit.MILLISECONDS)
-                .pollInterval(5, TimeUnit.MILLISECONDS)
-                .atMost(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return Awaitility.await().pollDelay(0, TimeUnit.MILLISECONDS).pollInterval(5, TimeUnit.MILLISECONDS);
     }
 
     @Override
@@ -243,7 +240,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
                         (tag, multiple) -> answer.complete(true), (tag, multiple) -> answer.complete(false));
         try {
             channel().basicPublish(exchange, key, null, bytes(body));
-            return answer.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            return answer.get(Timeouts.SECONDS, TimeUnit.SECONDS);
         } finally {
             channel().removeConfirmListener(listener);
         }
@@ -339,7 +336,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         } catch (IOException | AlreadyClosedException e) {
             // The listener knows why.
         }
-        return reply.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return reply.get(Timeouts.SECONDS, TimeUnit.SECONDS);
     }
 
     private static String describe(ShutdownSignalException signal) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.MessageProperties;
+import io.jumpmq.testing.Timeouts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The broker says what it has taken over, and what it could not. */
 class ConfirmTest {
-    private static final int PATIENCE_MILLIS = 5_000;
 
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -40,7 +40,7 @@ class ConfirmTest {
         for (int i = 0; i < 1_000; i++) {
             channel.basicPublish("", i % 2 == 0 ? queue : unique("nowhere"), null, new byte[10]);
         }
-        channel.waitForConfirmsOrDie(PATIENCE_MILLIS);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         assertThat(channel.queueDeclarePassive(queue).getMessageCount()).isEqualTo(500);
     }
 
@@ -53,7 +53,7 @@ class ConfirmTest {
         for (int i = 0; i < 100; i++) {
             channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, new byte[10]);
         }
-        channel.waitForConfirmsOrDie(PATIENCE_MILLIS);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         assertThat(channel.messageCount(queue)).isEqualTo(100);
     }
 
@@ -67,7 +67,7 @@ class ConfirmTest {
         for (int i = 1; i <= 3; i++) {
             assertThat(channel.getNextPublishSeqNo()).isEqualTo(i);
             channel.basicPublish("", queue, null, bytes("after"));
-            channel.waitForConfirmsOrDie(PATIENCE_MILLIS);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
         assertThat(events).containsExactly("ack 1", "ack 2", "ack 3");
     }
@@ -79,10 +79,10 @@ class ConfirmTest {
         channel.confirmSelect();
         List<String> events = eventsOf(channel);
         channel.basicPublish("", queue, null, bytes("one"));
-        channel.waitForConfirmsOrDie(PATIENCE_MILLIS);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         channel.confirmSelect();
         channel.basicPublish("", queue, null, bytes("two"));
-        channel.waitForConfirmsOrDie(PATIENCE_MILLIS);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         assertThat(events).containsExactly("ack 1", "ack 2");
     }
 
@@ -104,9 +104,9 @@ class ConfirmTest {
         List<String> events = eventsOf(channel);
         String queue = broker.queue();
         channel.basicPublish("", unique("nowhere"), false, null, bytes("lost"));
-        channel.waitForConfirmsOrDie(PATIENCE_MILLIS);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         channel.basicPublish("", queue, true, null, bytes("routed"));
-        channel.waitForConfirmsOrDie(PATIENCE_MILLIS);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         assertThat(events).containsExactly("ack 1", "ack 2");
     }
 
@@ -121,7 +121,7 @@ class ConfirmTest {
         channel.confirmSelect();
         List<String> events = eventsOf(channel);
         channel.basicPublish(exchange, "", null, bytes("all"));
-        channel.waitForConfirmsOrDie(PATIENCE_MILLIS);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         assertThat(events).containsExactly("ack 1");
         for (String queue : queues) {
             assertThat(channel.messageCount(queue)).isOne();
@@ -135,7 +135,7 @@ class ConfirmTest {
         broker.channel().confirmSelect();
         for (int i = 0; i < 50; i++) {
             broker.publish(queue, "m");
-            broker.channel().waitForConfirmsOrDie(PATIENCE_MILLIS);
+            broker.channel().waitForConfirmsOrDie(Timeouts.MILLIS);
             assertThat(other.basicGet(queue, true)).isNotNull();
         }
     }
@@ -171,7 +171,7 @@ class ConfirmTest {
         Channel channel = broker.channel();
         channel.confirmSelect();
         broker.publish(queue, "1", "2", "3");
-        channel.waitForConfirmsOrDie(PATIENCE_MILLIS);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         assertThat(channel.messageCount(queue)).isZero();
     }
 
@@ -180,7 +180,7 @@ class ConfirmTest {
         String queue = broker.queue(Map.of("x-max-length", 1));
         broker.channel().confirmSelect();
         broker.publish(queue, "1", "2", "3");
-        broker.channel().waitForConfirmsOrDie(PATIENCE_MILLIS);
+        broker.channel().waitForConfirmsOrDie(Timeouts.MILLIS);
         assertThat(broker.drain(queue)).containsExactly("3");
     }
 
@@ -195,7 +195,7 @@ class ConfirmTest {
                 broker.publish(queue, "m");
             }
             other.queueDelete(queue);
-            channel.waitForConfirmsOrDie(PATIENCE_MILLIS);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
     }
 

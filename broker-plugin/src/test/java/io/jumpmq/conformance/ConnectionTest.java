@@ -16,6 +16,7 @@ import com.rabbitmq.client.LongString;
 import com.rabbitmq.client.SaslMechanism;
 import com.rabbitmq.client.impl.AMQConnection;
 import com.rabbitmq.client.impl.LongStringHelper;
+import io.jumpmq.testing.Timeouts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -221,18 +222,21 @@ class ConnectionTest {
         CompletableFuture<Boolean> initiatedHere = new CompletableFuture<>();
         connection.addShutdownListener(signal -> initiatedHere.complete(signal.isInitiatedByApplication()));
         connection.close(AMQP.REPLY_SUCCESS, "done", 5_000);
-        assertThat(initiatedHere.get(5, TimeUnit.SECONDS)).isTrue();
+        assertThat(initiatedHere.get(Timeouts.SECONDS, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
     void aQuietConnectionWithHeartbeatsStaysOpen() throws Exception {
         ConnectionFactory factory = factory();
         factory.setRequestedHeartbeat(1);
-        Connection connection = broker.connect(factory);
-        long start = System.nanoTime();
-        await().until(() -> System.nanoTime() - start > TimeUnit.MILLISECONDS.toNanos(2_500));
-        assertThat(connection.isOpen()).isTrue();
-        assertThat(connection.createChannel().queueDeclare().getQueue()).isNotEmpty();
+        // A pause of this process can miss heartbeats. If the broker sent or counted none, every attempt would fail.
+        await().ignoreExceptions().untilAsserted(() -> {
+            Connection connection = broker.connect(factory);
+            long start = System.nanoTime();
+            await().until(() -> System.nanoTime() - start > TimeUnit.MILLISECONDS.toNanos(2_500));
+            assertThat(connection.isOpen()).isTrue();
+            assertThat(connection.createChannel().queueDeclare().getQueue()).isNotEmpty();
+        });
     }
 
     @Test

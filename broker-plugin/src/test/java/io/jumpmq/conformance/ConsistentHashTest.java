@@ -11,6 +11,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -48,7 +49,7 @@ class ConsistentHashTest {
         for (int i = 0; i < messages; i++) {
             broker.channel().basicPublish(exchange, "order-" + i, null, ("order-" + i).getBytes(UTF_8));
         }
-        broker.channel().waitForConfirmsOrDie(5_000);
+        broker.channel().waitForConfirmsOrDie(Timeouts.MILLIS);
     }
 
     private int count(String queue) throws IOException {
@@ -186,7 +187,7 @@ class ConsistentHashTest {
         for (int i = 0; i < 30; i++) {
             broker.channel().basicPublish(exchange, "ignored-" + i, properties, new byte[0]);
         }
-        broker.channel().waitForConfirmsOrDie(5_000);
+        broker.channel().waitForConfirmsOrDie(Timeouts.MILLIS);
         int bucket = HashAlgorithm.RABBITMQ.bucket(HashAlgorithm.RABBITMQ.hash(key), 3);
         assertThat(count(queues.get(bucket))).isEqualTo(30);
     }
@@ -209,7 +210,7 @@ class ConsistentHashTest {
                         .build();
                 broker.channel().basicPublish(exchange, "ignored-" + i, properties, new byte[] {1});
             }
-            broker.channel().waitForConfirmsOrDie(5_000);
+            broker.channel().waitForConfirmsOrDie(Timeouts.MILLIS);
             int sum = 0;
             for (String queue : queues) {
                 assertThat(count(queue) % 3).isZero();
@@ -270,9 +271,9 @@ class ConsistentHashTest {
                 channel.basicPublish(exchange, "k" + i, true, null, new byte[] {1});
             }
             if (TestedBroker.isRabbitMq()) { // It nacks what it routes to a queue that is being deleted.
-                assertThat(channel.waitForConfirms(5_000)).isTrue();
+                assertThat(channel.waitForConfirms(Timeouts.MILLIS)).isTrue();
             } else {
-                channel.waitForConfirmsOrDie(5_000);
+                channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             }
             assertThat(returned).isEmpty();
         });

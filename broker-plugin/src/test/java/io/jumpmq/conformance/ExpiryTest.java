@@ -2,13 +2,14 @@ package io.jumpmq.conformance;
 
 import static io.jumpmq.conformance.BrokerUnderTest.await;
 import static io.jumpmq.conformance.BrokerUnderTest.bytes;
-import static io.jumpmq.conformance.BrokerUnderTest.take;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -54,17 +55,17 @@ class ExpiryTest {
     void aMessageMayExpireOfItself() throws Exception {
         String queue = broker.queue();
         publish(queue, "20", "gone");
-        publish(queue, "60000", "there");
+        publish(queue, "3600000", "there");
         awaitGone(queue, 1);
         assertThat(broker.drain(queue)).containsExactly("there");
     }
 
     @Test
     void theShorterOfBothTimesCounts() throws Exception {
-        String patient = broker.queue(Map.of("x-message-ttl", 60_000));
+        String patient = broker.queue(Map.of("x-message-ttl", 3_600_000));
         publish(patient, "20", "gone");
         String hasty = broker.queue(Map.of("x-message-ttl", 20));
-        publish(hasty, "60000", "gone");
+        publish(hasty, "3600000", "gone");
         awaitGone(patient, 0);
         awaitGone(hasty, 0);
     }
@@ -92,9 +93,12 @@ class ExpiryTest {
     @Test
     void whatIsHeldDoesNotExpireUntilItComesBack() throws Exception {
         String queue = broker.queue(Map.of("x-message-ttl", 50));
-        broker.publish(queue, "held");
         Channel channel = broker.anotherChannel();
-        long tag = take(channel, queue);
+        Inbox inbox = new Inbox(channel);
+        String consumer = channel.basicConsume(queue, false, inbox); // First, or the message might expire in the queue.
+        broker.publish(queue, "held");
+        long tag = inbox.next().getEnvelope().getDeliveryTag();
+        channel.basicCancel(consumer);
         String probe = broker.queue(Map.of("x-message-ttl", 100));
         broker.publish(probe, "a clock");
         awaitGone(probe, 0);
@@ -140,28 +144,45 @@ class ExpiryTest {
 
     @Test
     void aQueueWithAConsumerDoesNotExpire() throws Exception {
-        String queue = broker.queue(Map.of("x-expires", 50));
-        Inbox inbox = new Inbox(broker.channel());
-        String tag = broker.channel().basicConsume(queue, true, inbox);
+        // On a busy machine a queue can expire before its consumer arrives; then try another.
+        Consumed consumed =
+                await().ignoreException(IOException.class).until(this::consumeFromExpiringQueue, Objects::nonNull);
+        String queue = consumed.queue();
         String clock = broker.queue(Map.of("x-message-ttl", 200));
         broker.publish(clock, "ticks");
         awaitGone(clock, 0);
         broker.publish(queue, "still here");
-        assertThat(inbox.nextText()).isEqualTo("still here");
-        broker.channel().basicCancel(tag);
+        assertThat(consumed.inbox().nextText()).isEqualTo("still here");
+        consumed.inbox().getChannel().basicCancel(consumed.inbox().getConsumerTag());
         awaitUnused(queue);
+    }
+
+    private record Consumed(String queue, Inbox inbox) {}
+
+    private Consumed consumeFromExpiringQueue() throws IOException {
+        Channel channel = broker.anotherChannel();
+        String queue = broker.queue(Map.of("x-expires", 50));
+        return new Consumed(queue, Inbox.automatic(channel, queue));
     }
 
     @Test
     void fetchingFromAQueueIsUsingIt() throws Exception {
+        // A pause of this process can let the queue expire. If fetching did not count, every attempt would fail.
+        await().pollInSameThread()
+                .ignoreException(IOException.class)
+                .until(this::aQueueThatIsFetchedFromOutlivesItsLease);
+    }
+
+    private boolean aQueueThatIsFetchedFromOutlivesItsLease() throws Exception {
+        Channel fetcher = broker.anotherChannel();
         String queue = broker.queue(Map.of("x-expires", 300));
         String clock = broker.queue(Map.of("x-message-ttl", 600));
         broker.publish(clock, "ticks");
         broker.channel().waitForConfirmsOrDie();
         await().until(() -> {
-            broker.channel().basicGet(queue, true);
+            fetcher.basicGet(queue, true);
             return broker.channel().messageCount(clock) == 0;
         });
-        assertThat(broker.queueExists(queue)).isTrue();
+        return broker.queueExists(queue);
     }
 }

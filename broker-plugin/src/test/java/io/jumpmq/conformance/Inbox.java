@@ -7,6 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.Envelope;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 
 /** A consumer that keeps what it is sent until a test asks for it. */
 final class Inbox extends DefaultConsumer {
-    private static final int PATIENCE_SECONDS = 5;
 
     private final BlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
     private final BlockingQueue<String> cancellations = new LinkedBlockingQueue<>();
@@ -58,7 +58,7 @@ final class Inbox extends DefaultConsumer {
 
     /** The next delivery, which must come. */
     Delivery next() throws InterruptedException {
-        Delivery delivery = deliveries.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        Delivery delivery = deliveries.poll(Timeouts.SECONDS, TimeUnit.SECONDS);
         assertThat(delivery).as("a delivery").isNotNull();
         return Objects.requireNonNull(delivery);
     }
@@ -82,7 +82,7 @@ final class Inbox extends DefaultConsumer {
 
     /** The tag of the consumer that the broker cancelled, which must come. */
     String cancelled() throws InterruptedException {
-        String tag = cancellations.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        String tag = cancellations.poll(Timeouts.SECONDS, TimeUnit.SECONDS);
         assertThat(tag).as("a cancellation").isNotNull();
         return Objects.requireNonNull(tag);
     }

@@ -2,6 +2,7 @@ package io.jumpmq.conformance;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.testing.Timeouts;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -44,7 +45,6 @@ final class RawAmqp implements AutoCloseable {
     static final int BASIC_GET_EMPTY = method(60, 72);
 
     private static final int FRAME_END = 0xCE;
-    private static final int PATIENCE_MILLIS = 5_000;
 
     private final Socket socket;
     private final DataInputStream in;
@@ -53,7 +53,7 @@ final class RawAmqp implements AutoCloseable {
     private RawAmqp(Socket socket) throws IOException {
         this.socket = socket;
         socket.setTcpNoDelay(true);
-        socket.setSoTimeout(PATIENCE_MILLIS);
+        socket.setSoTimeout(Timeouts.MILLIS);
         in = new DataInputStream(socket.getInputStream());
         out = socket.getOutputStream();
     }

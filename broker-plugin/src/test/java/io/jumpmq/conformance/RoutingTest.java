@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -441,7 +442,7 @@ class RoutingTest {
         channel.confirmSelect();
         channel.basicPublish(main, "caught", true, null, new byte[1]);
         channel.basicPublish("amq.direct", unique("nowhere"), true, null, new byte[1]);
-        channel.waitForConfirmsOrDie(5_000);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         await().until(() -> returned.size() == 1);
         assertThat(returned.get(0)).startsWith("nowhere");
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -287,7 +288,7 @@ class ApiFuzzTest {
                 "GARBAGE\r\n\r\n",
                 "\u0016\u0003\u0001 a TLS hello\r\n\r\n")) {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.managementPort())) {
-                socket.setSoTimeout(15_000);
+                socket.setSoTimeout(Timeouts.MILLIS);
                 OutputStream out = socket.getOutputStream();
                 out.write(request.replaceFirst("\r\n\r\n$", "\r\nConnection: close\r\n\r\n")
                         .getBytes(ISO_8859_1));

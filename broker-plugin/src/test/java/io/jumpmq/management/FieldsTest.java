@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -160,10 +161,10 @@ class FieldsTest {
         }
         channel.basicPublish("", quorum, null, new byte[10]);
         channel.basicPublish("", quorum, null, new byte[10]);
-        channel.waitForConfirmsOrDie(5000);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         Awaitility.await().until(() -> channel.basicGet(quorum, true) != null);
         names.put("node", api.get("overview").expect(200).json().path("node").asText());
-        Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> {
+        Awaitility.await().until(() -> {
             for (JsonNode listed : api.get("connections").expect(200).json()) {
                 if (listed.path("client_properties")
                         .path("connection_name")

@@ -9,6 +9,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
+import io.jumpmq.testing.Timeouts;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.time.Duration;
@@ -156,7 +157,6 @@ class ManagementApiTest {
         queue();
         // RabbitMQ has none before its first sample.
         Awaitility.await()
-                .atMost(Duration.ofSeconds(15))
                 .untilAsserted(
                         () -> assertThat(fields(api.get("overview").json().path("churn_rates")))
                                 .contains("connection_created", "connection_created_details", "queue_deleted"));
@@ -226,7 +226,6 @@ class ManagementApiTest {
                         "type",
                         "consumer_details");
         Awaitility.await()
-                .atMost(Duration.ofSeconds(15))
                 .untilAsserted(
                         () -> assertThat(fields(api.get("queues/%2f/" + name).json()))
                                 .contains(
@@ -633,7 +632,7 @@ class ManagementApiTest {
                 .expect(201);
         api.put("operator-policies/%2f/" + name, "{\"pattern\":\"^" + queue + "$\",\"definition\":{\"max-length\":3}}")
                 .expect(201);
-        Awaitility.await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {
+        Awaitility.await().untilAsserted(() -> {
             JsonNode document = api.get("queues/%2f/" + queue).json();
             assertThat(document.path("policy").asText()).isEqualTo(name);
             assertThat(document.path("operator_policy").asText()).isEqualTo(name);
@@ -666,8 +665,8 @@ class ManagementApiTest {
             for (int i = 0; i < 3; i++) {
                 channel.basicPublish("", queue, null, "m".getBytes(UTF_8));
             }
-            channel.waitForConfirmsOrDie(5000);
-            Awaitility.await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+            Awaitility.await().untilAsserted(() -> {
                 JsonNode own = own(api.get("connections").json());
                 assertThat(own.path("user").asText()).isEqualTo("guest");
                 assertThat(own.path("protocol").asText()).isEqualTo("AMQP 0-9-1");
@@ -722,7 +721,7 @@ class ManagementApiTest {
         Connection connection = Api.connect("management test");
         List<String> goodbyes = new CopyOnWriteArrayList<>();
         connection.addShutdownListener(cause -> goodbyes.add(String.valueOf(cause.getReason())));
-        Awaitility.await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {
+        Awaitility.await().untilAsserted(() -> {
             String name = own(api.get("connections").json()).path("name").asText();
             api.delete("connections/" + Api.encoded(name)).expect(204);
         });
@@ -743,16 +742,14 @@ class ManagementApiTest {
         Connection connection = Api.connect("management test");
         CompletableFuture<String> goodbye = new CompletableFuture<>();
         connection.addShutdownListener(cause -> goodbye.complete(String.valueOf(cause.getReason())));
-        Awaitility.await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {
+        Awaitility.await().untilAsserted(() -> {
             String name = own(api.get("connections").json()).path("name").asText();
             api.ask("DELETE", "connections/" + Api.encoded(name), null, "X-Reason", reason)
                     .expect(204);
         });
-        String heard = goodbye.get(10, TimeUnit.SECONDS);
+        String heard = goodbye.get(Timeouts.SECONDS, TimeUnit.SECONDS);
         connection.abort();
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(15))
-                .until(() -> !api.get("connections").text().contains("management test"));
+        Awaitility.await().until(() -> !api.get("connections").text().contains("management test"));
         return heard;
     }
 
@@ -856,28 +853,23 @@ class ManagementApiTest {
                 "?lengths_age=60&lengths_incr=5&msg_rates_age=60&msg_rates_incr=5&data_rates_age=60&data_rates_incr=5";
         try (Connection connection = Api.connect("management test")) {
             Channel channel = connection.createChannel();
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(40))
-                    .pollInterval(Duration.ofMillis(100))
-                    .untilAsserted(() -> {
-                        channel.basicPublish("amq.direct", "none", null, new byte[10]);
-                        channel.basicPublish("", queue, null, new byte[10]);
-                        JsonNode one = api.get("queues/%2f/" + queue + ages).json();
-                        assertSampled(one.path("messages_details"));
-                        assertSampled(one.path("message_stats").path("publish_details"));
-                        String name =
-                                own(api.get("connections").json()).path("name").asText();
-                        JsonNode connected = api.get("connections/" + Api.encoded(name) + ages)
-                                .json();
-                        assertSampled(connected.path("recv_oct_details"));
-                        JsonNode exchange =
-                                api.get("exchanges/%2f/amq.direct" + ages).json();
-                        assertSampled(exchange.path("message_stats").path("publish_in_details"));
-                        JsonNode channels = api.get("channels/" + Api.encoded(name + " (1)") + ages)
-                                .json();
-                        assertSampled(channels.path("message_stats").path("publish_details"));
-                        assertSampled(api.get("vhosts/%2f" + ages).json().path("messages_details"));
-                    });
+            Awaitility.await().pollInterval(Duration.ofMillis(100)).untilAsserted(() -> {
+                channel.basicPublish("amq.direct", "none", null, new byte[10]);
+                channel.basicPublish("", queue, null, new byte[10]);
+                JsonNode one = api.get("queues/%2f/" + queue + ages).json();
+                assertSampled(one.path("messages_details"));
+                assertSampled(one.path("message_stats").path("publish_details"));
+                String name = own(api.get("connections").json()).path("name").asText();
+                JsonNode connected =
+                        api.get("connections/" + Api.encoded(name) + ages).json();
+                assertSampled(connected.path("recv_oct_details"));
+                JsonNode exchange = api.get("exchanges/%2f/amq.direct" + ages).json();
+                assertSampled(exchange.path("message_stats").path("publish_in_details"));
+                JsonNode channels =
+                        api.get("channels/" + Api.encoded(name + " (1)") + ages).json();
+                assertSampled(channels.path("message_stats").path("publish_details"));
+                assertSampled(api.get("vhosts/%2f" + ages).json().path("messages_details"));
+            });
         }
         JsonNode listed = api.get("queues/%2f" + ages).json();
         assertThat(listed.findValue("messages_details").path("samples").size()).isGreaterThan(1);
@@ -982,23 +974,20 @@ class ManagementApiTest {
         String queue = queue();
         try (Connection connection = Api.connect("management test")) {
             Channel channel = connection.createChannel();
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
-                    .pollInterval(Duration.ofMillis(100))
-                    .untilAsserted(() -> {
-                        for (int i = 0; i < 50; i++) {
-                            channel.basicPublish("", queue, null, new byte[10]);
-                        }
-                        JsonNode stats = api.get("queues/%2f/" + queue).json().path("message_stats");
-                        assertThat(stats.path("publish_details").path("rate").asDouble())
-                                .isPositive();
-                        assertThat(api.get("overview?msg_rates_age=60&msg_rates_incr=5")
-                                        .json()
-                                        .path("message_stats")
-                                        .path("publish_details")
-                                        .path("samples"))
-                                .isNotEmpty();
-                    });
+            Awaitility.await().pollInterval(Duration.ofMillis(100)).untilAsserted(() -> {
+                for (int i = 0; i < 50; i++) {
+                    channel.basicPublish("", queue, null, new byte[10]);
+                }
+                JsonNode stats = api.get("queues/%2f/" + queue).json().path("message_stats");
+                assertThat(stats.path("publish_details").path("rate").asDouble())
+                        .isPositive();
+                assertThat(api.get("overview?msg_rates_age=60&msg_rates_incr=5")
+                                .json()
+                                .path("message_stats")
+                                .path("publish_details")
+                                .path("samples"))
+                        .isNotEmpty();
+            });
         }
     }
 
@@ -1010,30 +999,27 @@ class ManagementApiTest {
         try (Connection connection = Api.connect("management test")) {
             connection.createChannel().basicPublish("", queue, null, new byte[1 << 20]); // Else it may take nothing.
         }
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(20))
-                .pollInterval(Duration.ofMillis(200))
-                .untilAsserted(() -> {
-                    JsonNode node = api.get("nodes/" + name + "?node_stats_age=60&node_stats_incr=5")
-                            .expect(200)
-                            .json();
-                    for (String figure : List.of("mem_used", "disk_free", "fd_used", "proc_used", "io_sync_count")) {
-                        assertThat(node.path(figure).isNumber()).as(figure).isTrue();
-                        assertThat(node.path(figure + "_details").path("rate").isNumber())
-                                .as(figure)
-                                .isTrue();
-                        assertThat(node.path(figure + "_details").path("samples"))
-                                .as(figure)
-                                .isNotEmpty();
-                    }
-                    assertThat(node.path("mem_used_details")
-                                    .path("samples")
-                                    .path(0)
-                                    .path("sample")
-                                    .asLong())
-                            .isPositive();
-                    assertThat(node.path("io_sync_avg_time").isNumber()).isTrue();
-                });
+        Awaitility.await().pollInterval(Duration.ofMillis(200)).untilAsserted(() -> {
+            JsonNode node = api.get("nodes/" + name + "?node_stats_age=60&node_stats_incr=5")
+                    .expect(200)
+                    .json();
+            for (String figure : List.of("mem_used", "disk_free", "fd_used", "proc_used", "io_sync_count")) {
+                assertThat(node.path(figure).isNumber()).as(figure).isTrue();
+                assertThat(node.path(figure + "_details").path("rate").isNumber())
+                        .as(figure)
+                        .isTrue();
+                assertThat(node.path(figure + "_details").path("samples"))
+                        .as(figure)
+                        .isNotEmpty();
+            }
+            assertThat(node.path("mem_used_details")
+                            .path("samples")
+                            .path(0)
+                            .path("sample")
+                            .asLong())
+                    .isPositive();
+            assertThat(node.path("io_sync_avg_time").isNumber()).isTrue();
+        });
         assertThat(api.get("nodes").expect(200).json().path(0).path("mem_used_details"))
                 .hasSize(1);
     }
@@ -1051,7 +1037,7 @@ class ManagementApiTest {
             channel.basicPublish("", queue, persistent, new byte[10]);
             channel.basicPublish("", queue, persistent, new byte[7]);
             channel.basicPublish("", queue, null, new byte[100]);
-            channel.waitForConfirmsOrDie(5000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             expect(queue, 2, 17, 1_700_000_000L, 3, 0);
             channel.basicGet(queue, true);
             channel.basicGet(queue, false);
@@ -1063,7 +1049,7 @@ class ManagementApiTest {
     private void expect(
             String queue, int persistent, int bytes, @Nullable Long timestamp, int ready, int unacknowledged) {
         for (String path : List.of("queues/%2f/" + queue, "queues/%2f?page=1&name=" + queue)) {
-            Awaitility.await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
+            Awaitility.await().untilAsserted(() -> {
                 JsonNode answer = api.get(path).expect(200).json();
                 JsonNode document = answer.has("items") ? answer.path("items").path(0) : answer;
                 assertThat(document.path("messages_persistent").asInt()).isEqualTo(persistent);
@@ -1083,7 +1069,7 @@ class ManagementApiTest {
         String queue = queue();
         try (Connection connection = Api.connect("management test")) {
             connection.createChannel();
-            Awaitility.await().atMost(Duration.ofSeconds(25)).untilAsserted(() -> {
+            Awaitility.await().untilAsserted(() -> {
                 String channel = own(api.get("connections").json()).path("name").asText() + " (1)";
                 for (String path : List.of("queues/%2f/" + queue, "channels/" + Api.encoded(channel))) {
                     String since =

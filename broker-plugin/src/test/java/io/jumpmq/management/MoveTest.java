@@ -10,6 +10,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.testing.Timeouts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,7 +68,7 @@ class MoveTest {
                     .build();
             channel.basicPublish("in", key, properties, key.getBytes(UTF_8));
         }
-        channel.waitForConfirmsOrDie(10_000);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
     }
 
     private JsonNode move(String how) {

@@ -7,6 +7,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
+import io.jumpmq.testing.Timeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +42,7 @@ class PolicyEffectTest {
     }
 
     private static ConditionFactory await() {
-        return Awaitility.await().atMost(Duration.ofSeconds(15)).pollInterval(Duration.ofMillis(20));
+        return Awaitility.await().pollInterval(Duration.ofMillis(20));
     }
 
     /** A policy for all names of this test. */
@@ -79,7 +80,7 @@ class PolicyEffectTest {
         CompletableFuture<String> returned = new CompletableFuture<>();
         channel.addReturnListener(message -> returned.complete(message.getReplyText()));
         channel.basicPublish("", prefix + "-nowhere", true, null, new byte[0]);
-        assertThat(returned.get(15, TimeUnit.SECONDS)).isEqualTo("NO_ROUTE");
+        assertThat(returned.get(Timeouts.SECONDS, TimeUnit.SECONDS)).isEqualTo("NO_ROUTE");
 
         CompletableFuture<String> reply = new CompletableFuture<>();
         channel.basicConsume(
@@ -97,7 +98,7 @@ class PolicyEffectTest {
                 new byte[0]);
         GetResponse request = await().until(() -> channel.basicGet(requests, true), Objects::nonNull);
         channel.basicPublish("", request.getProps().getReplyTo(), null, "the answer".getBytes(UTF_8));
-        assertThat(reply.get(15, TimeUnit.SECONDS)).isEqualTo("the answer");
+        assertThat(reply.get(Timeouts.SECONDS, TimeUnit.SECONDS)).isEqualTo("the answer");
         assertThat(channel.messageCount(caught)).isZero();
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.jumpmq.testing.Timeouts;
 import java.net.URI;
 import java.time.Instant;
 import java.util.Date;
@@ -143,7 +144,7 @@ class PrometheusTest {
             channel.basicPublish("", lettered, null, new byte[10]);
             channel.basicPublish("", dropped, null, new byte[10]);
             channel.basicPublish("", dropped, null, new byte[10]);
-            channel.waitForConfirmsOrDie(5000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             channel.basicReject(channel.basicGet(lettered, false).getEnvelope().getDeliveryTag(), false);
             Awaitility.await()
                     .untilAsserted(
@@ -174,7 +175,7 @@ class PrometheusTest {
             double confirmed = quorumDeaths("confirmed");
             channel.confirmSelect();
             channel.basicPublish("", source, null, new byte[10]);
-            channel.waitForConfirmsOrDie(5000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             channel.basicReject(channel.basicGet(source, false).getEnvelope().getDeliveryTag(), false);
             Awaitility.await()
                     .untilAsserted(() -> assertThat(quorumDeaths("rejected")).isEqualTo(rejected + 1));
@@ -229,7 +230,7 @@ class PrometheusTest {
             channel.basicConsume(queue, false, (tag, delivery) -> {}, tag -> {});
             channel.confirmSelect();
             channel.basicPublish("", queue, null, new byte[100_000]);
-            channel.waitForConfirmsOrDie(5000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             Scrape scrape = scrape("/metrics");
             during = scrape.value("rabbitmq_connection_incoming_bytes_total", Map.of());
             assertThat(during).isGreaterThan(before + 100_000);
@@ -253,7 +254,7 @@ class PrometheusTest {
                     .timestamp(Date.from(Instant.ofEpochSecond(1_700_000_000)))
                     .build();
             channel.basicPublish("", queue, properties, new byte[10]);
-            channel.waitForConfirmsOrDie(5000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             Scrape scrape = scrape("/metrics/detailed?family=queue_metrics");
             assertThat(scrape.value(
                             "rabbitmq_detailed_queue_head_message_timestamp", Map.of("vhost", "/", "queue", queue)))
@@ -272,7 +273,7 @@ class PrometheusTest {
                     .getQueue();
             channel.confirmSelect();
             channel.basicPublish("", queue, null, new byte[10]);
-            channel.waitForConfirmsOrDie(5000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             assertThat(scrape("/metrics").of("rabbitmq_queue_messages_ready"))
                     .singleElement()
                     .satisfies(sample -> assertThat(sample.labels()).isEmpty());

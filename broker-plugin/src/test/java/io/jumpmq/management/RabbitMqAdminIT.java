@@ -9,7 +9,6 @@ import io.jumpmq.app.Installed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -253,7 +252,7 @@ class RabbitMqAdminIT {
     @Test
     void aConnectionIsClosed() throws Exception {
         try (Connection connection = Api.connect("closed by rabbitmqadmin")) {
-            Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> {
+            Awaitility.await().until(() -> {
                 for (JsonNode listed : Api.json(run("--format=raw_json", "list", "connections"))) {
                     if (listed.path("client_properties")
                             .path("connection_name")

@@ -3,6 +3,7 @@ package io.jumpmq.management;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.testing.Timeouts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,14 +15,13 @@ import java.util.regex.Pattern;
 
 /** A client of HTTP that sends what it is told to, bytes and not requests. */
 final class RawClient implements AutoCloseable {
-    private static final int PATIENCE_MILLIS = 9_000;
     private static final Pattern LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
 
     private final Socket socket;
 
     RawClient(int port) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(PATIENCE_MILLIS);
+        socket.setSoTimeout(Timeouts.MILLIS);
         socket.setTcpNoDelay(true);
     }
 

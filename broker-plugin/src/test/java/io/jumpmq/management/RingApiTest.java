@@ -10,6 +10,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -253,7 +254,7 @@ class RingApiTest {
                 // Every other message has the same key: a hot one.
                 channel.basicPublish("orders", i % 2 == 0 ? "hot" : "order-" + i, null, new byte[0]);
             }
-            channel.waitForConfirmsOrDie(30_000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             for (String queue : List.of("q1", "q2", "q3", "q4")) {
                 sent.put(queue, (int) channel.messageCount(queue));
             }
@@ -291,7 +292,7 @@ class RingApiTest {
             channel.confirmSelect();
             channel.basicPublish("orders", "a", null, new byte[0]);
             channel.basicPublish("orders", "b", new AMQP.BasicProperties(), new byte[0]);
-            channel.waitForConfirmsOrDie(5_000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
         JsonNode seen = api.get("rings/%2f/orders/uniformity").expect(200).json();
         assertThat(seen.path("unroutable").asInt()).isEqualTo(2);
@@ -367,7 +368,7 @@ class RingApiTest {
             for (int i = 0; i < 400; i++) {
                 channel.basicPublish("orders", "order-" + i, null, "body".getBytes(UTF_8));
             }
-            channel.waitForConfirmsOrDie(5_000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
         Scrape scrape = Scrape.of(broker.prometheusPort(), "/metrics");
         Map<String, String> ring = Map.of("vhost", "/", "exchange", "orders");

@@ -8,8 +8,8 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.testing.Timeouts;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -59,7 +59,7 @@ class StoreApiTest {
             channel.basicPublish(
                     "", "q", persistent ? MessageProperties.MINIMAL_PERSISTENT_BASIC : null, new byte[BODY_BYTES]);
         }
-        channel.waitForConfirmsOrDie(20_000);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         // Publishers are told first.
         Awaitility.await()
                 .until(() -> node().path("store").path("unflushed_bytes").asLong() == 0);
@@ -129,7 +129,7 @@ class StoreApiTest {
     @Test
     void whatMemoryHasNoRoomForIsPagedOutAndReadBack() throws Exception {
         publish(600, false);
-        Awaitility.await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
+        Awaitility.await().untilAsserted(() -> {
             JsonNode store = node().path("store");
             assertThat(store.path("messages_written").asInt()).isZero();
             assertThat(store.path("messages_paged_out").asInt()).isGreaterThan(100);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.jumpmq.broker.Congestion;
 import io.jumpmq.broker.DamagedMessage;
@@ -24,6 +25,7 @@ import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.UnusedReason;
 import io.jumpmq.metrics.StoreFigures;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.testing.Timeouts;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.time.Duration;
@@ -86,7 +88,8 @@ class DiskStoreTest {
     @AfterEach
     void stop() throws InterruptedException {
         executor.shutdownNow();
-        assertThat(executor.awaitTermination(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(executor.awaitTermination(Timeouts.SECONDS, TimeUnit.SECONDS))
+                .isTrue();
         assertThat(failures).isEmpty();
     }
 
@@ -140,7 +143,7 @@ class DiskStoreTest {
         /** Takes so many and acknowledges them; their bodies' first words. */
         List<String> take(int count) {
             List<String> taken = new ArrayList<>();
-            await().atMost(Duration.ofSeconds(20)).until(() -> {
+            await().until(() -> {
                 ask(core -> {
                     while (taken.size() < count && !core.awaitsLoad(loop.nowMillis())) {
                         Delivery entry = core.get(false, loop.nowMillis());
@@ -203,7 +206,7 @@ class DiskStoreTest {
     }
 
     private void awaitConfirmed(int count) {
-        await().atMost(Duration.ofSeconds(20)).untilAtomic(confirmed, org.hamcrest.Matchers.equalTo(count));
+        await().untilAtomic(confirmed, org.hamcrest.Matchers.equalTo(count));
     }
 
     @Test
@@ -232,7 +235,7 @@ class DiskStoreTest {
         awaitConfirmed(10);
         disk.failFlushes();
         subject.publish(10, 10, 100);
-        await().atMost(Duration.ofSeconds(20)).until(() -> !storeFailures.isEmpty());
+        await().until(() -> !storeFailures.isEmpty());
         assertThat(confirmed).hasValue(10);
         assertThat(subject.store.congestion()).as("nothing more is taken").isEqualTo(Congestion.DISK);
         assertThat(subject.store.figures().failed()).isTrue();
@@ -264,7 +267,7 @@ class DiskStoreTest {
         assertThat(before).isPositive().isLessThanOrEqualTo(total);
         List<String> first = subject.take(total - 2_000);
         assertThat(first).startsWith("0", "1", "2").hasSize(total - 2_000);
-        await().atMost(Duration.ofSeconds(20)).until(() -> subject.store.congestion() == Congestion.NONE);
+        await().until(() -> subject.store.congestion() == Congestion.NONE);
         awaitConfirmed(total);
         assertThat(subject.store.figures().lowOnDisk()).isFalse();
         subject.publish(total, 1_000, 1000);
@@ -362,7 +365,7 @@ class DiskStoreTest {
         for (int i = 0; i < 20_000; i++) {
             assertThat(all.get(i)).isEqualTo(String.valueOf(i));
         }
-        await().atMost(Duration.ofSeconds(20)).until(() -> disk.list().size() < 8);
+        await().until(() -> disk.list().size() < 8);
         subject.store.close(Map.of(1L, 19_999L));
     }
 
@@ -393,14 +396,13 @@ class DiskStoreTest {
     @Test
     void withAnIntervalConfirmsDoNotWaitForTheDisk() throws IOException {
         Subject subject = new Subject(
-                disk, new StoreSettings(SEGMENT, Duration.ofMinutes(1), 0, 1 << 20, StoreSettings.OnDamage.QUARANTINE));
+                disk, new StoreSettings(SEGMENT, Duration.ofHours(1), 0, 1 << 20, StoreSettings.OnDamage.QUARANTINE));
         subject.publish(0, 10, 100);
         awaitConfirmed(10);
-        long began = System.nanoTime();
-        subject.store.close(Map.of(1L, -1L));
-        assertThat(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began))
-                .as("a stop does not wait for the next flush")
-                .isLessThan(20);
+        assertTimeoutPreemptively(
+                Timeouts.DURATION,
+                () -> subject.store.close(Map.of(1L, -1L)),
+                "a stop does not wait for the next flush");
         assertThat(new Subject(disk, settings(0)).ask(MessageQueue::ready)).isEqualTo(10);
     }
 
@@ -419,7 +421,7 @@ class DiskStoreTest {
             ((JournalRecorder) subject.store.catalogRecorder())
                     .begin(List.of(new Change.VhostCreated("/", "", Set.of())));
         }
-        await().atMost(Duration.ofSeconds(20)).untilAtomic(recorded, org.hamcrest.Matchers.equalTo(100));
+        await().untilAtomic(recorded, org.hamcrest.Matchers.equalTo(100));
         assertThat(storeFailures).isEmpty();
         subject.store.close(Map.of());
     }
@@ -521,8 +523,7 @@ class DiskStoreTest {
         };
         assertThat(subject.<Boolean>ask(core -> core.awaitsLoad(loop.nowMillis())))
                 .isTrue();
-        await().atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertThat(storeFailures).containsExactly(defect));
+        await().untilAsserted(() -> assertThat(storeFailures).containsExactly(defect));
         assertThat(subject.store.congestion()).as("publishers wait").isEqualTo(Congestion.DISK);
         assertThat(subject.store.figures().failed()).isTrue();
         subject.store.close(Map.of());

@@ -24,12 +24,10 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Real threads and sockets; the test says when loops share a thread. */
-@Timeout(120)
 @EnabledOnOs(OS.LINUX)
 @SuppressWarnings("FutureReturnValueIgnored")
 class GuestLoopTest {

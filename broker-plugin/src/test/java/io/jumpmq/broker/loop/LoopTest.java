@@ -2,6 +2,7 @@ package io.jumpmq.broker.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.testing.Timeouts;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -169,7 +170,7 @@ class LoopTest {
                     }
                 }));
             }
-            assertThat(done.await(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(done.await(Timeouts.SECONDS, TimeUnit.SECONDS)).isTrue();
             assertThat(pong.backlog()).isLessThanOrEqualTo(100);
         } finally {
             one.shutdownNow();

@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp091;
 import static io.jumpmq.conformance.TestedBroker.expected;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.testing.Timeouts;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -77,7 +78,6 @@ class ConversationTest {
 
     /** Waits for answers, and not for silence: an answer too many shows where the next one is due. */
     private static final class SocketPeer implements Conversation.Peer, AutoCloseable {
-        private static final int PATIENCE_MILLIS = 5_000;
 
         private final Socket socket;
         private final DataInputStream in;
@@ -85,7 +85,7 @@ class ConversationTest {
 
         SocketPeer(URI uri) throws IOException {
             socket = new Socket(uri.getHost(), uri.getPort());
-            socket.setSoTimeout(PATIENCE_MILLIS);
+            socket.setSoTimeout(Timeouts.MILLIS);
             socket.setTcpNoDelay(true);
             in = new DataInputStream(socket.getInputStream());
         }
