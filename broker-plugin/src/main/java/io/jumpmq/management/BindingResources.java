@@ -109,6 +109,8 @@ final class BindingResources {
         // Who puts a properties_key into a path as it is has its escapes taken for those of the path.
         return named(all, call.at("key"), key -> key)
                 .or(() -> named(all, call.at("key"), key -> URLDecoder.decode(key, UTF_8)))
+                // Release 755b374 did not escape '*', and tools have stored its keys.
+                .or(() -> named(all, call.at("key"), key -> key.replace("%2A", "*")))
                 .orElseThrow(HttpError::notFound);
     }
 

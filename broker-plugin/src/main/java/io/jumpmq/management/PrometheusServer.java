@@ -1,6 +1,5 @@
 package io.jumpmq.management;
 
-import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -16,8 +15,6 @@ import io.undertow.server.HttpServerExchange;
 import io.undertow.util.Headers;
 import io.undertow.util.Methods;
 import java.io.IOException;
-import java.lang.management.GarbageCollectorMXBean;
-import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.xnio.IoUtils;
 import org.xnio.StreamConnection;
@@ -62,20 +58,7 @@ public final class PrometheusServer implements AutoCloseable {
         new JvmThreadMetrics().bindTo(registry);
         new ClassLoaderMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
-        ManagementFactory.getGarbageCollectorMXBeans().forEach(this::register);
-    }
-
-    /** Read when somebody asks: to be notified of each collection costs up to half of what it does itself. */
-    private void register(GarbageCollectorMXBean collector) {
-        FunctionTimer.builder(
-                        "jvm.gc.collection",
-                        collector,
-                        GarbageCollectorMXBean::getCollectionCount,
-                        GarbageCollectorMXBean::getCollectionTime,
-                        TimeUnit.MILLISECONDS)
-                .description("Time spent collecting garbage")
-                .tag("gc", collector.getName())
-                .register(registry);
+        new GcMetrics().bindTo(registry);
     }
 
     /** Tells of this node from now on. */

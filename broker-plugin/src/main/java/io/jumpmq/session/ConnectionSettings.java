@@ -54,4 +54,23 @@ public record ConnectionSettings(
             throw new IllegalArgumentException("consumer_timeout must not be negative: " + consumerTimeoutMillis);
         }
     }
+
+    /**
+     * Settings with the defaults for both timeouts and for AMQP 1.0 addresses.
+     *
+     * @deprecated use the canonical constructor
+     */
+    @Deprecated
+    public ConnectionSettings(
+            int frameMaxBytes, int channelMax, int heartbeatSeconds, long maxMessageBytes, long handshakeMillis) {
+        this(
+                frameMaxBytes,
+                channelMax,
+                heartbeatSeconds,
+                maxMessageBytes,
+                handshakeMillis,
+                DEFAULT.sendTimeoutMillis,
+                DEFAULT.consumerTimeoutMillis,
+                DEFAULT.oldAddresses);
+    }
 }

@@ -35,4 +35,14 @@ public record StoreSettings(
                     "a segment must have from " + MIN_SEGMENT + " to " + MAX_SEGMENT + " bytes, not " + segmentBytes);
         }
     }
+
+    /**
+     * Settings that quarantine damaged messages.
+     *
+     * @deprecated use the canonical constructor
+     */
+    @Deprecated
+    public StoreSettings(long segmentBytes, Duration flushEvery, long diskFreeLimitBytes, long maxUnflushedBytes) {
+        this(segmentBytes, flushEvery, diskFreeLimitBytes, maxUnflushedBytes, DEFAULT.onDamage);
+    }
 }

@@ -53,6 +53,17 @@ public final class RingChange<D> {
         return known;
     }
 
+    /** Two changes are equal when they lead from equal rings to equal rings. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof RingChange<?> that && before.equals(that.before) && after.equals(that.after);
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * before.hashCode() + after.hashCode();
+    }
+
     @Override
     public String toString() {
         return before + " to " + after;
