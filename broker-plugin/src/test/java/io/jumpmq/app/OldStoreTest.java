@@ -3,11 +3,18 @@ package io.jumpmq.app;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
+import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.release.Contents;
+import io.jumpmq.release.Endpoint;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -21,17 +28,31 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Directories of earlier servers, each as its process left it when it was killed. {@code before-identities.zip}: nodes and
+ * Directories of earlier servers, each as its process left it. {@code before-identities.zip}, killed: nodes and
  * connections had numbers only, and each change of the catalog a record of its own. A ring of q1, q2 and q3 with weights 1 to
  * 3, 60 messages published to it while an exclusive queue had two buckets as well, ten more in a quorum queue.
+ *
+ * <p>The other fixtures are named after the release that wrote them and the way in which it ended. {@code
+ * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.Workload}; the JSON file beside each holds what
+ * that release read back.
  */
 class OldStoreTest {
+    private static final Path STORES = Path.of("src/test/resources/stores");
+
     private static void unpack(String name, Path into) throws IOException {
         try (InputStream file = Objects.requireNonNull(OldStoreTest.class.getResourceAsStream("/stores/" + name));
                 ZipInputStream zip = new ZipInputStream(file)) {
@@ -108,6 +129,116 @@ class OldStoreTest {
                 }
             }
             assertThat(directory.resolve("catalog/node")).exists();
+        }
+    }
+
+    static Stream<String> singleNodes() throws IOException {
+        return recorded().filter(name -> !name.contains("-cluster-"));
+    }
+
+    static Stream<String> clusters() throws IOException {
+        return recorded().filter(name -> name.contains("-cluster-"));
+    }
+
+    private static Stream<String> recorded() throws IOException {
+        try (Stream<Path> files = Files.list(STORES)) {
+            List<String> names =
+                    files.map(file -> file.getFileName().toString()).sorted().toList();
+            return names.stream().filter(name -> name.endsWith(".json")).map(name -> name.replace(".json", ""));
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("singleNodes")
+    void aDirectoryOfAReleaseOpensWhole(String fixture, @TempDir Path directory) throws Exception {
+        unpack(fixture + ".zip", directory);
+        assertPassesStoreCheck(directory);
+        for (int start = 0; start < 2; start++) {
+            try (JumpMq broker = JumpMq.builder()
+                    .host("127.0.0.1")
+                    .port(0)
+                    .management(0)
+                    .dataDirectory(directory)
+                    .start()) {
+                assertHolds(fixture, List.of(broker), start == 1);
+            }
+        }
+    }
+
+    /** The nodes come back on other ports than the recorded ones, which might be in use. */
+    @ParameterizedTest
+    @MethodSource("clusters")
+    void aClusterOfAReleaseOpensWhole(String fixture, @TempDir Path folder) throws Exception {
+        unpack(fixture + ".zip", folder);
+        for (String node : List.of("n1", "n2", "n3")) {
+            assertPassesStoreCheck(folder.resolve(node));
+        }
+        Path secret = Files.createTempFile(folder, "secret", "");
+        Files.writeString(secret, "the secret of a test cluster");
+        List<String> addresses =
+                Stream.generate(() -> "127.0.0.1:" + Ports.free()).limit(3).toList();
+        for (int start = 0; start < 2; start++) {
+            List<JumpMq> nodes = new CopyOnWriteArrayList<>();
+            ExecutorService starting = Executors.newCachedThreadPool();
+            try {
+                List<Future<?>> started = new ArrayList<>();
+                for (String address : addresses) {
+                    int number = addresses.indexOf(address) + 1;
+                    Map<String, String> settings =
+                            Map.of("cluster.secret_file", secret.toString(), "cluster.port", address);
+                    String contact = addresses.get(number % addresses.size());
+                    started.add(starting.submit(
+                            () -> nodes.add(EmbeddedCluster.startNode(number, folder, settings, contact))));
+                }
+                for (Future<?> node : started) {
+                    node.get(Timeouts.SECONDS, TimeUnit.SECONDS);
+                }
+                nodes.forEach(OldStoreTest::awaitAllQueues);
+                assertHolds(fixture, nodes, start == 1);
+            } finally {
+                starting.shutdownNow();
+                nodes.forEach(JumpMq::close);
+            }
+        }
+    }
+
+    private static void awaitAllQueues(JumpMq node) {
+        await()
+                .untilAsserted(() -> assertThat(Endpoint.of(node).get("queues"))
+                        .isNotEmpty()
+                        .allMatch(queue -> queue.path("state").asText().equals("running")));
+    }
+
+    private static void assertPassesStoreCheck(Path directory) {
+        CommandLineRun check = CommandLineRun.of("store", "check", directory.toString());
+        assertThat(check.code()).as(check.toString()).isZero();
+    }
+
+    /** Messages are taken at the second start only, to show that what the first start converted has lasted. */
+    private static void assertHolds(String fixture, List<JumpMq> nodes, boolean takeMessages) throws Exception {
+        JsonNode expected =
+                new ObjectMapper().readTree(STORES.resolve(fixture + ".json").toFile());
+        for (JumpMq node : nodes) {
+            JsonNode catalog = Contents.catalog(Endpoint.of(node), nodes.size() > 1);
+            assertContains(catalog, expected.path("catalog"), "catalog");
+        }
+        if (takeMessages) {
+            assertContains(Contents.takeMessages(Endpoint.of(nodes.get(0))), expected.path("messages"), "messages");
+        }
+    }
+
+    /** Objects may have gained fields since the release; everything else is equal, and in the same order. */
+    private static void assertContains(JsonNode actual, JsonNode expected, String path) {
+        if (expected.isObject()) {
+            expected.properties()
+                    .forEach(field ->
+                            assertContains(actual.path(field.getKey()), field.getValue(), path + "." + field.getKey()));
+        } else if (expected.isArray() && actual.isArray() && actual.size() == expected.size()) {
+            for (int i = 0; i < expected.size(); i++) {
+                assertContains(actual.get(i), expected.get(i), path + "[" + i + "]");
+            }
+        } else {
+            assertThat(actual.toString()).as(path).isEqualTo(expected.toString());
         }
     }
 }

@@ -1,0 +1,66 @@
+package io.jumpmq.release;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.app.JumpMq;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.util.Base64;
+import java.util.concurrent.TimeoutException;
+
+/** A node on this machine, of this build or of a release. Needs no test library, so that {@link Recorder} can use it. */
+public record Endpoint(int amqpPort, int httpPort) {
+    static final ObjectMapper JSON = new ObjectMapper();
+
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    public record Response(int status, JsonNode body) {}
+
+    public static Endpoint of(JumpMq node) {
+        return new Endpoint(node.port(), node.managementPort());
+    }
+
+    /** Connects as the user that {@link Workload} creates. */
+    Connection connect() throws IOException, TimeoutException {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setHost("127.0.0.1");
+        factory.setPort(amqpPort);
+        factory.setVirtualHost("shop");
+        factory.setUsername("app");
+        factory.setPassword("secret");
+        factory.setAutomaticRecoveryEnabled(false);
+        return factory.newConnection();
+    }
+
+    /** Sends a request to a path below {@code /api} as guest. Single quotes in the body stand for double quotes. */
+    public Response send(String method, String path, String body) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + "/api/" + path))
+                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8)))
+                .header("Content-Type", "application/json")
+                .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
+                .build();
+        HttpResponse<byte[]> response = HTTP.send(request, HttpResponse.BodyHandlers.ofByteArray());
+        return new Response(response.statusCode(), JSON.readTree(response.body()));
+    }
+
+    /** As {@link #send}, for a request that must succeed. */
+    public JsonNode require(String method, String path, String body) throws IOException, InterruptedException {
+        Response response = send(method, path, body);
+        if (response.status / 100 != 2) {
+            throw new IOException(method + " " + path + ": " + response);
+        }
+        return response.body;
+    }
+
+    public JsonNode get(String path) throws IOException, InterruptedException {
+        return require("GET", path, "");
+    }
+}

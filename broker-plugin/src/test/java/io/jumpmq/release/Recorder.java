@@ -1,0 +1,76 @@
+package io.jumpmq.release;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.rabbitmq.client.Connection;
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.concurrent.CountDownLatch;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+
+/** The steps of {@code src/test/scripts/record-release} that a shell cannot do. Each writes a file. */
+public final class Recorder {
+    private Recorder() {}
+
+    /** {@code fill FILE NODE…}, {@code contents FILE NODE…} or {@code api FILE JAR TYPE…}; a node is two ports. */
+    public static void main(String[] arguments) throws Exception {
+        Path file = Path.of(arguments[1]);
+        List<String> rest = List.of(arguments).subList(2, arguments.length);
+        switch (arguments[0]) {
+            case "fill" -> fill(file, nodes(rest));
+            case "contents" -> contents(file, nodes(rest));
+            case "api" -> api(file, new File(rest.get(0)), rest.subList(1, rest.size()));
+            default -> throw new IllegalArgumentException("unknown step " + arguments[0]);
+        }
+    }
+
+    private static List<Endpoint> nodes(List<String> ports) {
+        List<Endpoint> nodes = new ArrayList<>();
+        for (int i = 0; i < ports.size(); i += 2) {
+            nodes.add(new Endpoint(Integer.parseInt(ports.get(i)), Integer.parseInt(ports.get(i + 1))));
+        }
+        return nodes;
+    }
+
+    /** Creates the file when the broker is filled, then holds its deliveries until the broker ends. */
+    private static void fill(Path done, List<Endpoint> nodes) throws Exception {
+        Connection holding = Workload.fill(nodes);
+        CountDownLatch closed = new CountDownLatch(1);
+        holding.addShutdownListener(cause -> closed.countDown());
+        Files.createFile(done);
+        closed.await();
+    }
+
+    private static void contents(Path file, List<Endpoint> nodes) throws Exception {
+        ObjectNode contents = Endpoint.JSON.createObjectNode();
+        contents.set("catalog", Contents.catalog(nodes.get(0), nodes.size() > 1));
+        contents.set("messages", Contents.takeMessages(nodes.get(0)));
+        Endpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
+    }
+
+    /** Lists the class files of a jar's API, and of further types. */
+    private static void api(Path file, File jar, List<String> further) throws Exception {
+        try (ZipFile zip = new ZipFile(jar);
+                URLClassLoader loader =
+                        new URLClassLoader(new URL[] {jar.toURI().toURL()}, ClassLoader.getPlatformClassLoader())) {
+            List<String> classes = zip.stream()
+                    .map(ZipEntry::getName)
+                    .filter(name -> name.endsWith(".class"))
+                    .map(name -> name.replaceFirst("\\.class$", "").replace('/', '.'))
+                    .toList();
+            SortedSet<String> types = ApiTypes.of(classes, loader);
+            types.addAll(further);
+            Files.write(
+                    file,
+                    types.stream()
+                            .map(type -> type.replace('.', '/') + ".class")
+                            .toList());
+        }
+    }
+}

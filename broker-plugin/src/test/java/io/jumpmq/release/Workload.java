@@ -1,0 +1,165 @@
+package io.jumpmq.release;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.GetResponse;
+import com.rabbitmq.client.MessageProperties;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Fills a broker with one of everything that it stores. Nothing expires, since the fixtures are opened years later. */
+public final class Workload {
+    static final List<String> RINGS = List.of("ring", "ring-rabbitmq", "ring-jump-back", "ring-header");
+
+    private static final List<Map<String, Object>> RING_ARGUMENTS = List.of(
+            Map.of(),
+            Map.of("hash-algorithm", "rabbitmq"),
+            Map.of("hash-algorithm", "jump-back"),
+            Map.of("hash-header", "key"));
+    private static final int RING_QUEUES = 6;
+
+    private Workload() {}
+
+    /** Spreads the queues over the nodes. Returns an open connection that holds unacknowledged deliveries. */
+    public static Connection fill(List<Endpoint> nodes) throws Exception {
+        Endpoint first = nodes.get(0);
+        defineAccess(first);
+        declareQueues(nodes);
+        Connection connection = first.connect();
+        Channel channel = connection.createChannel();
+        channel.confirmSelect();
+        declareRings(first, channel);
+        declareOtherExchanges(channel);
+        publish(channel);
+        acknowledgeSome(channel);
+        // Its confirm comes after the acknowledgements are stored.
+        channel.basicPublish("", "classic", MessageProperties.PERSISTENT_TEXT_PLAIN, "last".getBytes(UTF_8));
+        channel.waitForConfirmsOrDie();
+        return connection;
+    }
+
+    private static void defineAccess(Endpoint node) throws Exception {
+        node.require("PUT", "vhosts/shop", "{'description':'the shop','tags':'a,b'}");
+        node.require("PUT", "vhosts/zw%C3%B6lf%2F12", "{}");
+        node.require("PUT", "users/app", "{'password':'secret','tags':'management,policymaker'}");
+        node.require("PUT", "users/deleted", "{'password':'secret','tags':''}");
+        node.require("DELETE", "users/deleted", "");
+        node.require("PUT", "permissions/shop/app", "{'configure':'^(?!no).*','write':'.*','read':'.*'}");
+        node.require("PUT", "permissions/shop/guest", "{'configure':'.*','write':'.*','read':'.*'}");
+        node.require("PUT", "policies/shop/short", """
+                {'pattern':'^short','priority':3,'apply-to':'queues',
+                 'definition':{'max-length':5,'dead-letter-exchange':'','dead-letter-routing-key':'dead'}}""");
+        node.require("PUT", "operator-policies/shop/limit", """
+                {'pattern':'^classic','apply-to':'queues','definition':{'max-length':1000}}""");
+        node.require("PUT", "vhost-limits/shop/max-queues", "{'value':500}");
+    }
+
+    private static void declareQueues(List<Endpoint> nodes) throws Exception {
+        Map<String, Map<String, Object>> queues = new TreeMap<>(Map.of(
+                "quorum", Map.of("x-queue-type", "quorum", "x-delivery-limit", 20),
+                "priority", Map.of("x-max-priority", 5),
+                "single", Map.of("x-single-active-consumer", true, "x-message-ttl", 60_000)));
+        List.of("classic", "short", "dead", "purged", "großes").forEach(queue -> queues.put(queue, Map.of()));
+        for (int i = 0; i < RING_QUEUES; i++) {
+            queues.put("r" + i, Map.of());
+        }
+        List<String> names = List.copyOf(queues.keySet());
+        for (int home = 0; home < nodes.size(); home++) {
+            try (Connection connection = nodes.get(home).connect()) {
+                Channel channel = connection.createChannel();
+                for (int i = home; i < names.size(); i += nodes.size()) {
+                    channel.queueDeclare(names.get(i), true, false, false, queues.get(names.get(i)));
+                }
+            }
+        }
+    }
+
+    /** Unbinding makes the bucket array depend on its history, so that it cannot be rebuilt from the bindings. */
+    private static void declareRings(Endpoint node, Channel channel) throws Exception {
+        for (String ring : RINGS) {
+            channel.exchangeDeclare(ring, "x-consistent-hash", true, false, RING_ARGUMENTS.get(RINGS.indexOf(ring)));
+            for (int i = 0; i < RING_QUEUES; i++) {
+                channel.queueBind("r" + i, ring, Integer.toString(i + 1));
+            }
+            channel.queueUnbind("r1", ring, "2");
+            channel.queueBind("r1", ring, "3");
+            node.require("PUT", "rings/shop/" + ring + "/weights", "{'weights':{'r0':4,'r3':1}}");
+        }
+        channel.queueDelete("r2");
+    }
+
+    private static void declareOtherExchanges(Channel channel) throws IOException {
+        channel.exchangeDeclare("topic", "topic", true, false, Map.of("alternate-exchange", "amq.fanout"));
+        channel.exchangeDeclare("headers", "headers", true);
+        channel.queueBind("single", "topic", "a.*.#");
+        channel.queueBind("single", "headers", "", Map.of("x-match", "any", "n", 5, "s", "x"));
+        channel.exchangeBind("ring", "topic", "to.ring");
+    }
+
+    private static void publish(Channel channel) throws Exception {
+        for (int i = 0; i < 40; i++) {
+            channel.basicPublish("ring", "key-" + i % 20, MessageProperties.MINIMAL_PERSISTENT_BASIC, body("ring", i));
+        }
+        for (String queue : List.of("classic", "quorum", "priority", "short", "purged")) {
+            for (int i = 0; i < 12; i++) {
+                channel.basicPublish("", queue, allProperties(i * 7 % 6), body(queue, i));
+            }
+        }
+        // More than one segment of 4 MB.
+        for (String text : List.of("", "a".repeat(3 << 20), "b".repeat(2 << 20), "end")) {
+            channel.basicPublish("", "großes", MessageProperties.PERSISTENT_BASIC, text.getBytes(UTF_8));
+        }
+        channel.waitForConfirmsOrDie();
+        channel.queuePurge("purged");
+    }
+
+    private static void acknowledgeSome(Channel channel) throws IOException {
+        for (String queue : List.of("classic", "quorum", "priority")) {
+            for (int i = 0; i < 6; i++) {
+                GetResponse delivery = channel.basicGet(queue, false);
+                if (i % 2 == 1) {
+                    channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+                }
+            }
+        }
+    }
+
+    private static byte[] body(String prefix, int number) {
+        return (prefix + "-" + number).getBytes(UTF_8);
+    }
+
+    private static AMQP.BasicProperties allProperties(int priority) {
+        return new AMQP.BasicProperties.Builder()
+                .contentType("a/b")
+                .contentEncoding("e")
+                .headers(Map.of(
+                        "text",
+                        "ü",
+                        "long",
+                        1L << 40,
+                        "decimal",
+                        new BigDecimal("1.25"),
+                        "list",
+                        List.of(1, "x"),
+                        "table",
+                        Map.of("flag", true)))
+                .deliveryMode(2)
+                .priority(priority)
+                .correlationId("c")
+                .replyTo("r")
+                .messageId("m")
+                .timestamp(Date.from(Instant.ofEpochSecond(1_700_000_000)))
+                .type("t")
+                .userId("app")
+                .appId("a")
+                .build();
+    }
+}
