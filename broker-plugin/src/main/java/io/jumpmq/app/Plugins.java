@@ -35,6 +35,12 @@ final class Plugins implements AutoCloseable {
             types.add(type);
             broughtBy.put(type.name(), "JumpMQ itself");
         }
+        for (ExchangeType type : LegacyExchangeType.onClassPath()) {
+            // A jar that serves several releases offers its type through both interfaces.
+            if (broughtBy.putIfAbsent(type.name(), "the class path") == null) {
+                types.add(type);
+            }
+        }
     }
 
     /**

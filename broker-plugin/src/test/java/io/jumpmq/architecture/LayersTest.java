@@ -1,5 +1,8 @@
 package io.jumpmq.architecture;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
@@ -36,6 +39,8 @@ class LayersTest {
                 .definedBy("io.jumpmq.security..")
                 .layer("codec and counters")
                 .definedBy("io.jumpmq.amqp..", "io.jumpmq.metrics..")
+                .layer("text files")
+                .definedBy("io.jumpmq.text..")
                 .layer("values")
                 .definedBy("io.jumpmq.value..")
                 .layer("plugin API")
@@ -56,6 +61,8 @@ class LayersTest {
                 .mayOnlyBeAccessedByLayers("app", "cli and config", "rim", "session", "broker")
                 .whereLayer("codec and counters")
                 .mayOnlyBeAccessedByLayers("app", "cli and config", "rim", "session", "broker", "security")
+                .whereLayer("text files")
+                .mayOnlyBeAccessedByLayers("app", "cli and config", "rim")
                 .check(CLASSES);
     }
 
@@ -96,8 +103,7 @@ class LayersTest {
                 .that()
                 .resideOutsideOfPackages("io.jumpmq.amqp..", "io.jumpmq.session.amqp091..", "io.jumpmq.cli.perf..")
                 .should()
-                .dependOnClassesThat()
-                .resideInAPackage("io.jumpmq.amqp..")
+                .dependOnClassesThat(resideInAPackage("io.jumpmq.amqp..").and(not(annotatedWith(Deprecated.class))))
                 .check(CLASSES);
     }
 

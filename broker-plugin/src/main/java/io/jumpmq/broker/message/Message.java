@@ -56,6 +56,17 @@ public final class Message implements Sized, PublishedMessage {
         return body;
     }
 
+    /**
+     * The encoded properties; in the format of AMQP 0-9-1 for a message that a deprecated router is given.
+     *
+     * @deprecated only for routers of {@code io.jumpmq.broker.exchange.ExchangeType}; use {@link #header()}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // Callers are compiled jars.
+    public byte[] properties() {
+        return header.encoded();
+    }
+
     public int bodyBytes() {
         return bodyBytes;
     }
