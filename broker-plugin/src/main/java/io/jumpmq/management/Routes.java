@@ -4,8 +4,9 @@ import io.undertow.server.HttpHandler;
 import io.undertow.server.RoutingHandler;
 import io.undertow.util.HttpString;
 import io.undertow.util.Methods;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -18,7 +19,7 @@ final class Routes {
 
     private final RoutingHandler handler = new RoutingHandler(false);
     private final Function<Route, HttpHandler> shell;
-    private final List<String> changing = new ArrayList<>();
+    private final Map<String, Route> routes = new LinkedHashMap<>();
 
     /**
      * How a request is answered.
@@ -81,15 +82,21 @@ final class Routes {
 
     private Routes add(HttpString method, String path, Route route) {
         handler.add(method, API + path, shell.apply(route));
-        if (route.changes) {
-            changing.add(method + " " + API + path);
-        }
+        routes.put(method + " " + API + path, route);
         return this;
+    }
+
+    /** Every route: method, space, template of the path. */
+    List<String> all() {
+        return List.copyOf(routes.keySet());
     }
 
     /** What changes something: method, space, template of the path. */
     List<String> changing() {
-        return List.copyOf(changing);
+        return routes.entrySet().stream()
+                .filter(route -> route.getValue().changes)
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     RoutingHandler handler() {

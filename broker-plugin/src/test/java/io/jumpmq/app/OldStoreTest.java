@@ -203,10 +203,9 @@ class OldStoreTest {
     }
 
     private static void awaitAllQueues(JumpMq node) {
-        await()
-                .untilAsserted(() -> assertThat(Endpoint.of(node).get("queues"))
-                        .isNotEmpty()
-                        .allMatch(queue -> queue.path("state").asText().equals("running")));
+        await().untilAsserted(() -> assertThat(Endpoint.of(node).get("queues"))
+                .isNotEmpty()
+                .allMatch(queue -> queue.path("state").asText().equals("running")));
     }
 
     private static void assertPassesStoreCheck(Path directory) {

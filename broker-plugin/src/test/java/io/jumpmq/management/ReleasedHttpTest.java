@@ -1,0 +1,212 @@
+package io.jumpmq.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import io.jumpmq.app.EmbeddedCluster;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.app.RunningNode;
+import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.release.Endpoint;
+import io.jumpmq.release.ReleasedList;
+import io.jumpmq.release.Workload;
+import io.jumpmq.security.Authenticator;
+import io.jumpmq.security.LoginGuard;
+import io.jumpmq.security.Mechanisms;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Released routes, statuses, JSON fields, metrics and results of commands are still there: see {@link ReleasedList}. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class ReleasedHttpTest {
+    /** For the tests that change what the others read. */
+    private static final int LAST = Integer.MAX_VALUE;
+
+    private static final List<Connection> CONNECTIONS = new ArrayList<>();
+
+    private static JumpMq single;
+    private static List<JumpMq> cluster = List.of();
+
+    @BeforeAll
+    static void fill(@TempDir Path folder) throws Exception {
+        single = JumpMq.builder()
+                .host("127.0.0.1")
+                .port(0)
+                .management(0)
+                .prometheus(0)
+                .threads(1)
+                .dataDirectory(folder.resolve("single"))
+                .start();
+        fill(List.of(single));
+        cluster = EmbeddedCluster.start(
+                3,
+                folder,
+                Map.of("cluster.secret_file", folder.resolve("secret").toString()));
+        fill(cluster);
+        // Some fields appear only after the statistics were sampled twice.
+        for (JumpMq node : List.of(single, cluster.get(0))) {
+            await().untilAsserted(() -> assertThat(Endpoint.of(node).get("queues"))
+                    .allMatch(queue ->
+                            queue.has("idle_since") || queue.path("consumers").asInt() > 0));
+        }
+    }
+
+    private static void fill(List<JumpMq> nodes) throws Exception {
+        Connection connection = Workload.fill(nodes.stream().map(Endpoint::of).toList());
+        CONNECTIONS.add(connection);
+        Channel channel = connection.createChannel();
+        channel.basicQos(1);
+        channel.basicConsume("single", false, (tag, delivery) -> {}, tag -> {});
+    }
+
+    @AfterAll
+    static void stop() {
+        CONNECTIONS.forEach(Connection::abort);
+        cluster.forEach(JumpMq::close);
+        single.close();
+    }
+
+    private static List<String> script(String name) throws IOException {
+        return Files.readAllLines(Path.of("src/test/resources/releases", name)).stream()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .toList();
+    }
+
+    @Test
+    void routes() throws Exception {
+        ReleasedList routes = new ReleasedList("routes.txt");
+        allRoutes().forEach(routes::add);
+        routes.verify();
+
+        List<String> requests = script("requests.txt").stream()
+                .map(line -> line.replaceFirst("^(\\S+) ([^ ?]+).*", "$1 /api/$2"))
+                .toList();
+        assertThat(routes.listedSubjects())
+                .as("Released routes whose responses are not guarded. Add a request for each to requests.txt")
+                .filteredOn(route -> !route.startsWith("HEAD ")
+                        && requests.stream()
+                                .noneMatch(request -> request.matches(route.replaceAll("\\{\\w+}", "[^/]+"))))
+                .isEmpty();
+    }
+
+    private static List<String> allRoutes() throws Exception {
+        Control unused = (Control) Proxy.newProxyInstance(
+                Control.class.getClassLoader(), new Class<?>[] {Control.class}, (proxy, method, arguments) -> {
+                    throw new AssertionError(method);
+                });
+        Authenticator logins = new Authenticator(name -> null, Set.of(), Mechanisms.DEFAULT, new LoginGuard(() -> 0));
+        try (HttpThreads threads = new HttpThreads();
+                ManagementServer server =
+                        new ManagementServer(threads, RunningNode.of(single), logins, unused, "", Cors.NONE)) {
+            return server.routes().all();
+        }
+    }
+
+    @Test
+    @Order(LAST)
+    void statusesAndFields() throws Exception {
+        responses(single, "requests.txt", new ReleasedList("fields.txt")).verify();
+    }
+
+    @Test
+    @Order(LAST)
+    void statusesAndFieldsOfACluster() throws Exception {
+        responses(cluster.get(0), "cluster-requests.txt", new ReleasedList("cluster-fields.txt"))
+                .verify();
+    }
+
+    private static ReleasedList responses(JumpMq node, String script, ReleasedList responses) throws Exception {
+        Endpoint api = Endpoint.of(node);
+        JsonNode channel = api.get("consumers").path(0).path("channel_details");
+        String name = api.get("overview").path("node").asText();
+        String epoch = api.get("rings/shop/ring").path("epoch").asText();
+        for (String request : script(script)) {
+            String[] parts = (request + " ").split(" ", 3);
+            String path = parts[1].replace("{node}", Api.encoded(name))
+                    .replace(
+                            "{connection}",
+                            Api.encoded(channel.path("connection_name").asText()))
+                    .replace("{channel}", Api.encoded(channel.path("name").asText()))
+                    .replace("{epoch}", epoch)
+                    .replace("{port}", Integer.toString(node.port()));
+            Endpoint.Response response = api.send(parts[0], path, parts[2].strip());
+            responses.add(request, "status " + response.status()).addFields(request, response.body());
+        }
+        return responses;
+    }
+
+    @Test
+    void metricsWithTheirTypesAndLabels() throws Exception {
+        ReleasedList metrics = new ReleasedList("metrics.txt");
+        String families = "?family=queue_metrics&family=connection_metrics&family=channel_metrics";
+        for (String page : List.of("/metrics", "/metrics/per-object", "/metrics/detailed" + families)) {
+            add(metrics, page, Scrape.of(single.prometheusPort(), page), name -> true);
+        }
+        for (JumpMq node : cluster) {
+            Scrape scrape = Scrape.of(node.prometheusPort(), "/metrics");
+            add(metrics, "/metrics of a cluster", scrape, name -> name.startsWith("jumpmq_"));
+        }
+        metrics.verify();
+    }
+
+    private static void add(ReleasedList metrics, String page, Scrape scrape, Predicate<String> names) {
+        scrape.types().forEach((name, type) -> {
+            if (names.test(name)) {
+                metrics.add(page, name + ": " + type);
+            }
+        });
+        for (Scrape.Sample sample : scrape.samples()) {
+            if (names.test(sample.name())) {
+                metrics.add(page, sample.name());
+                sample.labels().keySet().forEach(label -> metrics.add(page, sample.name() + "{" + label + "}"));
+            }
+        }
+    }
+
+    @Test
+    void exitCodesAndOutputOfCommands() throws Exception {
+        ReleasedList results = new ReleasedList("command-results.txt");
+        for (String line : script("command-lines.txt")) {
+            CommandLineRun run =
+                    CommandLineRun.of((line + " --uri " + Api.of(single).base()).split(" ", -1));
+            results.add(line, "exit code " + run.code());
+            if (line.endsWith(" json")) {
+                results.addFields(line, Api.json(run.out()));
+            } else if (line.contains("-q list_")) {
+                results.add(
+                        line,
+                        "columns " + run.out().lines().findFirst().orElse("").replace('\t', ' '));
+            }
+        }
+        results.verify();
+    }
+
+    @Test
+    void aBindingIsFoundByThePropertiesKeyThat755b374GaveIt() {
+        Api api = Api.of(single);
+        api.post("bindings/shop/e/topic/q/dead", "{\"routing_key\":\"*.#\"}").expect(201);
+        String binding = "bindings/shop/e/topic/q/dead/" + Api.encoded("*.%23");
+
+        assertThat(api.get(binding).expect(200).json().path("properties_key").asText())
+                .isEqualTo("%2A.%23");
+        api.delete(binding).expect(204);
+        api.get(binding).expect(404);
+    }
+}

@@ -1,0 +1,47 @@
+package io.jumpmq.release;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The rules by which {@link ReleasedList} compares. */
+class ListComparisonTest {
+    @TempDir
+    Path folder;
+
+    private ReleasedList list(String subject, String json) throws IOException {
+        return new ReleasedList(folder.resolve("list.txt"))
+                .addFields(subject, Endpoint.JSON.readTree(json.replace('\'', '"')));
+    }
+
+    @BeforeEach
+    void release() throws IOException {
+        list("GET a", "[{'count':1,'policy':null}]").update();
+    }
+
+    @Test
+    void newFieldsAndSubjectsPassAndANullMayTakeAnyType() throws IOException {
+        list("GET a", "[{'count':2,'policy':'p','new':true}]").add("GET b").verify();
+    }
+
+    @Test
+    void aRemovedSubjectOrFieldFails() {
+        assertThatThrownBy(() -> list("GET b", "[]").verify()).hasMessageContaining("\"GET a\"");
+        assertThatThrownBy(
+                        () -> list("GET a", "[{'count':1,'policy_name':'p'}]").verify())
+                .hasMessageContaining("GET a > $[].policy");
+    }
+
+    @Test
+    void aRetypedFieldFailsEvenAfterAnUpdate() throws IOException {
+        ReleasedList retyped = list("GET a", "[{'count':'1','policy':null}]");
+        retyped.update();
+        assertThat(retyped.unlisted()).isEmpty();
+        assertThatThrownBy(retyped::verify).hasMessageContaining("GET a > $[].count: number");
+    }
+}

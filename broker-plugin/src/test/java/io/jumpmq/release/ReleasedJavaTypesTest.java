@@ -1,0 +1,63 @@
+package io.jumpmq.release;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.value.AmqpException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Which types belong to the public API. Their members are compared with each release by japicmp, in the build. */
+public class ReleasedJavaTypesTest {
+    @Test
+    void noTypeEntersTheApiUnnoticed() throws Exception {
+        Stream<String> packages = new ClassFileImporter()
+                        .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+                        .importPackages("io.jumpmq.ring", "io.jumpmq.plugin")
+                        .stream()
+                        .map(JavaClass::getName);
+        List<String> classes = Stream.concat(packages, Stream.of(JumpMq.class.getName(), AmqpException.class.getName()))
+                .toList();
+        ReleasedList types = new ReleasedList("java-types.txt");
+        ApiTypes.of(classes, getClass().getClassLoader()).forEach(types::add);
+
+        types.verify();
+        assertThat(types.unlisted())
+                .as("Types that a public signature now exposes, and that could never change after the next release."
+                        + " Hide them, or list them: see ReleasedList")
+                .isEmpty();
+    }
+
+    public static class Root {
+        public Map<String, ? extends InGenerics[]> visible(Duration unused) throws Declared {
+            return Map.of();
+        }
+
+        Hidden hidden() {
+            return new Hidden();
+        }
+    }
+
+    public static class InGenerics implements Supertype {}
+
+    public interface Supertype {}
+
+    public static class Declared extends Exception {
+        private static final long serialVersionUID = 1L;
+    }
+
+    public static class Hidden {}
+
+    @Test
+    void typesAreFoundThroughGenericsExceptionsAndSupertypes() throws Exception {
+        assertThat(ApiTypes.reachable(List.of(Root.class.getName()), getClass().getClassLoader()))
+                .map(name -> name.substring(name.indexOf('$') + 1))
+                .containsExactlyInAnyOrder("Root", "InGenerics", "Supertype", "Declared");
+    }
+}
