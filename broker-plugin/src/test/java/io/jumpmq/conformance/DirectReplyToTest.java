@@ -9,6 +9,8 @@ import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.RpcClient;
 import com.rabbitmq.client.RpcClientParams;
 import com.rabbitmq.client.RpcServer;
+import io.jumpmq.testing.Timeouts;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -145,7 +147,9 @@ class DirectReplyToTest {
         server.basicPublish("", address, true, null, "in time".getBytes(UTF_8));
         assertThat(replies.next().getBody()).asString(UTF_8).isEqualTo("in time");
         client.close();
+        server.confirmSelect();
         server.basicPublish("", address, true, null, "too late".getBytes(UTF_8));
-        assertThat(returned.poll(10, TimeUnit.SECONDS)).isEqualTo("312 too late");
+        server.waitForConfirmsOrDie(Timeouts.MILLIS);
+        assertThat(returned).containsExactlyElementsOf(TestedBroker.expected(List.of("312 too late"), List.of()));
     }
 }
