@@ -69,7 +69,8 @@ class LastWordsTest {
             try (RawAmqp raw = RawAmqp.open()) {
                 send(raw, followedByBulk(connectionClose()));
                 raw.expect(RawAmqp.CONNECTION_CLOSE_OK);
-                raw.expectOrderlyEnd();
+                raw.send(connectionClose()); // The socket stays open until the client hangs up.
+                raw.expect(RawAmqp.CONNECTION_CLOSE_OK);
             }
         }
     }

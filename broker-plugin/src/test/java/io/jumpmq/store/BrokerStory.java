@@ -736,7 +736,7 @@ final class BrokerStory {
                     null,
                     null,
                     persistent ? 2 : 1,
-                    random.nextInt(5),
+                    random.nextInt(8),
                     null,
                     null,
                     ttl == Long.MAX_VALUE ? null : String.valueOf(ttl),
@@ -1047,19 +1047,25 @@ final class BrokerStory {
             }
         }
 
+        /** Order holds among messages of one rank. */
+        private static int rank(Kind queue, int priority) {
+            return switch (queue) {
+                case RANKED -> Math.min(3, priority);
+                case QUORUM -> priority > 4 ? 1 : 0;
+                default -> 0;
+            };
+        }
+
         /** Among what one publisher sent and nobody has seen before. */
         private void requireOrder(Copy copy, boolean redelivered, SimulatedClient.Content content, String how) {
             if (!redelivered) {
                 String publisher = how
                         + copy.queue
                         + copy.name.substring(0, copy.name.lastIndexOf('.'))
-                        + (copy.queue == Kind.RANKED
-                                ? "/"
-                                        + Math.min(
-                                                3,
-                                                Objects.requireNonNull(
-                                                        content.properties().priority()))
-                                : "");
+                        + "/"
+                        + rank(
+                                copy.queue,
+                                Objects.requireNonNull(content.properties().priority()));
                 int number = Integer.parseInt(copy.name.substring(copy.name.lastIndexOf('.') + 1));
                 assertThat(number)
                         .as("%s comes in its order", copy)
