@@ -136,7 +136,6 @@ class ReleasedHttpTest {
         Endpoint api = Endpoint.of(node);
         JsonNode channel = api.get("consumers").path(0).path("channel_details");
         String name = api.get("overview").path("node").asText();
-        String epoch = api.get("rings/shop/ring").path("epoch").asText();
         for (String request : script(script)) {
             String[] parts = (request + " ").split(" ", 3);
             String path = parts[1].replace("{node}", Api.encoded(name))
@@ -144,7 +143,6 @@ class ReleasedHttpTest {
                             "{connection}",
                             Api.encoded(channel.path("connection_name").asText()))
                     .replace("{channel}", Api.encoded(channel.path("name").asText()))
-                    .replace("{epoch}", epoch)
                     .replace("{port}", Integer.toString(node.port()));
             Endpoint.Response response = api.send(parts[0], path, parts[2].strip());
             responses.add(request, "status " + response.status()).addFields(request, response.body());
