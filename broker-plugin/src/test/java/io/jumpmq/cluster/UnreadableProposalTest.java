@@ -22,7 +22,7 @@ class UnreadableProposalTest {
         ClusteredNode node = cluster.add();
         cluster.run(5_000);
         Broker broker = node.broker().broker();
-        broker.catalog().apply(new Change.CatalogVersionRaised(2));
+        broker.catalog().cluster().members().forEach(member -> broker.catalog().apply(new Change.MemberPut(member, 2)));
         long index = node.cluster().appliedIndex();
 
         Policy policy = Policy.of("p", ".*", Policy.Target.QUEUES, 0, Map.of("delivery-limit", -1L), false);

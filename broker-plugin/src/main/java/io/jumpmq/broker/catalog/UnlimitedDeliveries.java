@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,18 +18,22 @@ public final class UnlimitedDeliveries {
     /**
      * Checks a command.
      *
+     * @return the changes that must precede it: a cluster that no second node has joined yet has not raised its version
      * @throws AmqpException PRECONDITION_FAILED when it has a negative delivery limit that a node of the cluster would not understand
      */
-    public static void requireKnown(Command command, ClusterRecord cluster) {
-        if (cluster.founded() != null
-                && cluster.version() < VERSION
-                && limitOf(command) instanceof Number limit
-                && limit.longValue() < 0) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "a delivery limit of " + limit
-                            + " is not supported by all nodes of the cluster: finish the upgrade first");
+    public static List<Change> requireKnown(Command command, ClusterRecord cluster) {
+        if (cluster.founded() == null
+                || cluster.version() >= VERSION
+                || !(limitOf(command) instanceof Number limit)
+                || limit.longValue() >= 0) {
+            return List.of();
         }
+        if (cluster.members().stream().allMatch(member -> cluster.versionOf(member.id()) >= VERSION)) {
+            return List.of(new Change.CatalogVersionRaised(VERSION));
+        }
+        throw new AmqpException(
+                ReplyCode.PRECONDITION_FAILED,
+                "a delivery limit of " + limit + " is not supported by all nodes of the cluster: finish the upgrade first");
     }
 
     private static @Nullable Object limitOf(Command command) {

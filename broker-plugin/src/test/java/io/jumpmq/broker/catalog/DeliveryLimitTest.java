@@ -73,6 +73,9 @@ class DeliveryLimitTest {
         ClusterRecord cluster = catalog.catalog.cluster();
         ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(catalog.catalog::apply);
+        assertThat(UnlimitedDeliveries.requireKnown(policy(-1, false), cluster))
+                .as("in a new cluster, it keeps older nodes out")
+                .containsExactly(new Change.CatalogVersionRaised(3));
         Member second = new Member(NodeId.of(9, 9), "n2", "two", 1, "any");
         catalog.run(new Command.AdmitMember(second, 2));
         assertThatThrownBy(() -> UnlimitedDeliveries.requireKnown(declaration(-1L), cluster))
