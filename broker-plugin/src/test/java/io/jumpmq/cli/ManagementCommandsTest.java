@@ -13,6 +13,7 @@ import com.rabbitmq.client.impl.AMQConnection;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.app.TestCertificate;
 import io.jumpmq.cli.ctl.CtlCommand;
+import io.jumpmq.testing.Timeouts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -157,7 +158,7 @@ class ManagementCommandsTest {
             for (String key : keys) {
                 channel.basicPublish("orders", key, null, key.getBytes(UTF_8));
             }
-            channel.waitForConfirmsOrDie(5000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             String located = run(String.join("\n", keys) + "\n", false, "ring", "locate", "--exchange", "orders")
                     .out();
             assertThat(located.lines()).hasSize(keys.size()).allMatch(line -> {
@@ -206,7 +207,7 @@ class ManagementCommandsTest {
             CompletableFuture<Result> drained =
                     CompletableFuture.supplyAsync(() -> ok("ring", "drain", "orders", "q2", "--delete"));
             channel.basicGet("q2", true);
-            assertThat(drained.get(20, TimeUnit.SECONDS).out()).contains("q2 is empty, and deleted");
+            assertThat(drained.get(Timeouts.SECONDS, TimeUnit.SECONDS).out()).contains("q2 is empty, and deleted");
         }
         assertThat(ok("ctl", "list_queues", "-q", "name").out()).doesNotContain("q2");
     }
@@ -549,7 +550,8 @@ class ManagementCommandsTest {
             assertThat(run("ctl", "close_all_connections").code()).isEqualTo(64);
             assertThat(ok("ctl", "close_all_connections", "Überholung").out())
                     .isEqualTo("Closing all connections in vhost /, reason: Überholung...\nClosed 1 connections\n");
-            assertThat(goodbye.get(10, TimeUnit.SECONDS)).contains("320", "CONNECTION_FORCED - Überholung");
+            assertThat(goodbye.get(Timeouts.SECONDS, TimeUnit.SECONDS))
+                    .contains("320", "CONNECTION_FORCED - Überholung");
         } catch (AlreadyClosedException e) {
             // It is closed: that was the point.
         }
@@ -562,7 +564,7 @@ class ManagementCommandsTest {
                     .findFirst()
                     .orElseThrow();
             ok("ctl", "close_connection", name, "you know why");
-            assertThat(goodbye.get(10, TimeUnit.SECONDS)).contains("CONNECTION_FORCED - you know why");
+            assertThat(goodbye.get(Timeouts.SECONDS, TimeUnit.SECONDS)).contains("CONNECTION_FORCED - you know why");
             assertThat(other.isOpen()).isTrue();
             connect();
             assertThat(ok("ctl", "close_all_connections", "--global", "--limit", "1", "x")

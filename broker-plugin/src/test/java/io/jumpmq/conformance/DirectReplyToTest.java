@@ -76,13 +76,13 @@ class DirectReplyToTest {
                 .exchange("")
                 .routingKey(queue)
                 .replyTo(REPLY_TO)
-                .timeout(10_000))) {
+                .timeout(Timeouts.MILLIS))) {
             for (int i = 0; i < 100; i++) {
                 assertThat(client.stringCall("call " + i)).isEqualTo("re: call " + i);
             }
         }
         serverChannel.close();
-        serving.join(10_000);
+        serving.join(Timeouts.MILLIS);
     }
 
     @Test

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
+import io.jumpmq.testing.Timeouts;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,7 @@ class QuorumQueueTest {
         String queue = quorum();
         broker.channel().confirmSelect();
         broker.publish(queue, "1", "2", "3");
-        broker.channel().waitForConfirmsOrDie(5_000);
+        broker.channel().waitForConfirmsOrDie(Timeouts.MILLIS);
         assertThat(broker.drain(queue, 3)).containsExactly("1", "2", "3");
     }
 
@@ -104,7 +105,7 @@ class QuorumQueueTest {
                     .build();
             channel.basicPublish("", queue, properties, BrokerUnderTest.bytes(body));
         }
-        channel.waitForConfirmsOrDie(5_000);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         assertThat(broker.drain(queue, 7)).containsExactly("u1", "u2", "n1", "u3", "u4", "n2", "n3");
     }
 

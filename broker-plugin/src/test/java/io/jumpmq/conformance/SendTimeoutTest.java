@@ -89,14 +89,13 @@ class SendTimeoutTest {
                 assertThat(channel.consumerCount("q")).isZero();
                 int[] received = new int[1];
                 channel.basicConsume("q", true, (tag, delivery) -> received[0]++, tag -> {});
-                Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> received[0] == MESSAGES);
+                Awaitility.await().until(() -> received[0] == MESSAGES);
             }
         }
     }
 
     private static void beatUntilClosed(RawAmqp raw) {
         assertThatThrownBy(() -> Awaitility.await()
-                        .atMost(Duration.ofSeconds(30))
                         .pollInterval(Duration.ofMillis(100))
                         .until(() -> {
                             raw.sendFrame(RawAmqp.HEARTBEAT, 0, new byte[0]);

@@ -33,7 +33,8 @@ public final class UnlimitedDeliveries {
         }
         throw new AmqpException(
                 ReplyCode.PRECONDITION_FAILED,
-                "a delivery limit of " + limit + " is not supported by all nodes of the cluster: finish the upgrade first");
+                "a delivery limit of " + limit
+                        + " is not supported by all nodes of the cluster: finish the upgrade first");
     }
 
     private static @Nullable Object limitOf(Command command) {
