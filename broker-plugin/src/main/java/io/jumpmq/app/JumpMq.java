@@ -145,6 +145,7 @@ public final class JumpMq implements AutoCloseable {
         Cors cors = Cors.NONE;
         String nodeName = NodeName.withHost("jumpmq");
         String defaultQueueType = "";
+        int defaultDeliveryLimit = -1;
         boolean writesBehind = true;
         final List<byte[]> definitions = new ArrayList<>();
 
@@ -303,6 +304,12 @@ public final class JumpMq implements AutoCloseable {
         /** What durable queues are that do not say it, in virtual hosts made from now on: {@code classic} or {@code quorum}. */
         public Builder defaultQueueType(String type) {
             defaultQueueType = type;
+            return this;
+        }
+
+        /** The delivery limit of quorum queues that get none from an argument or a policy; -1, the default, is no limit. */
+        public Builder defaultDeliveryLimit(int limit) {
+            defaultDeliveryLimit = limit;
             return this;
         }
 

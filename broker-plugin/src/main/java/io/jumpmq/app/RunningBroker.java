@@ -221,6 +221,7 @@ final class RunningBroker implements AutoCloseable {
                 cluster == null ? QueuePlacement.HERE : cluster.placement());
         whole.set(broker);
         broker.suspendExpiry();
+        broker.setDefaultDeliveryLimit(settings.defaultDeliveryLimit);
         if (!settings.writesBehind) {
             broker.disableWriteBehind();
         }

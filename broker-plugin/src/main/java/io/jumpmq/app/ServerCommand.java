@@ -305,6 +305,7 @@ final class ServerCommand implements Callable<Integer> {
                 .onStoreFailure(ServerCommand::onStoreFailure)
                 .onFatal(ServerCommand::giveUp);
         settings.find(Options.THREADS).ifPresent(builder::threads);
+        builder.defaultDeliveryLimit(settings.get(Options.DEFAULT_DELIVERY_LIMIT));
         builder.writeBehind(settings.get(Options.STORE_WRITE_BEHIND));
         builder.port(-1);
         new ListenerSettings(settings, host).wanted().forEach(builder::listen);

@@ -59,6 +59,12 @@ public final class Options {
             "What durable queues are whose declaration does not say it, in virtual hosts made from now on that have no"
                     + " default of their own.");
 
+    public static final Option<Integer> DEFAULT_DELIVERY_LIMIT = new Option<>(
+            "jumpmq.quorum_queue.default_delivery_limit",
+            Kind.wholeNumber(-1, Integer.MAX_VALUE),
+            -1,
+            "The delivery limit of this node's quorum queues that get none from an argument or a policy. -1 is no limit;"
+                    + " RabbitMQ 4 uses 20. Set the same value on all nodes.");
     public static final Option<Boolean> DEFAULT_TAGS = new Option<>(
             "default_user_tags.*",
             Kind.truth(),
@@ -334,6 +340,7 @@ public final class Options {
                             DEFAULT_PASSWORD,
                             DEFAULT_VHOST,
                             DEFAULT_QUEUE_TYPE,
+                            DEFAULT_DELIVERY_LIMIT,
                             DEFAULT_TAGS,
                             DEFAULT_CONFIGURE,
                             DEFAULT_WRITE,

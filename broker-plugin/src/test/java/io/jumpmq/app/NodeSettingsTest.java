@@ -2,6 +2,7 @@ package io.jumpmq.app;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -51,6 +52,7 @@ class NodeSettingsTest {
                         "--set=vm_memory_high_watermark.absolute=64MB",
                         "--set=listeners.tcp.more=127.0.0.1:0",
                         "--set=hipe_compile=false",
+                        "--set=jumpmq.quorum_queue.default_delivery_limit=1",
                         "--data-dir=" + folder.resolve("data"))
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
@@ -84,6 +86,27 @@ class NodeSettingsTest {
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
         assertThat(answer.body()).doesNotContain(SECRET);
         return new ObjectMapper().readTree(answer.body());
+    }
+
+    @Test
+    void theDefaultDeliveryLimitReachesQuorumQueues() throws Exception {
+        String user = "anna:" + SECRET;
+        send("PUT", user, "queues/%2F/q", "{\"durable\":true,\"arguments\":{\"x-queue-type\":\"quorum\"}}");
+        send(
+                "POST",
+                user,
+                "exchanges/%2F/amq.default/publish",
+                "{\"routing_key\":\"q\",\"payload\":\"x\",\"payload_encoding\":\"string\",\"properties\":{}}");
+        String requeue = "{\"count\":1,\"ackmode\":\"reject_requeue_true\",\"encoding\":\"auto\"}";
+        send("POST", user, "queues/%2F/q/get", requeue);
+        assertThat(get("overview").at("/message_drops/delivery_limit").asInt(-1))
+                .isZero();
+        send("POST", user, "queues/%2F/q/get", requeue);
+        assertThat(get("overview").at("/message_drops/delivery_limit").asInt()).isEqualTo(1);
+        await().untilAsserted(() -> assertThat(
+                        get("nodes/" + get("overview").path("node").asText() + "/log")
+                                .toString())
+                .contains("Dropped 1 message (delivery_limit)", "queue 'q' in vhost '/'"));
     }
 
     @Test

@@ -37,7 +37,8 @@ class WriteBehindLogTest {
             return true;
         }
     };
-    private final WriteBehindLog log = new WriteBehindLog(disk, new WriteBehind(new Loop(0, new Clock())));
+    private final WriteBehind shared = new WriteBehind(new Loop(0, new Clock()));
+    private final WriteBehindLog log = new WriteBehindLog(disk, shared);
     private final QueueUnderTest test = new QueueUnderTest(Rules.plain().quorum(), log);
     private final QueueConsumer consumer = test.consume("c", 0);
     private final List<String> confirmed = new ArrayList<>();
@@ -132,6 +133,14 @@ class WriteBehindLogTest {
         assertThat(disk.records).containsExactly("+first", "-first");
         disk.records.clear();
         confirmed.clear();
+    }
+
+    @Test
+    void aMessageIsWrittenAtOnceWhenWriteBehindIsOff() {
+        shared.disable();
+        learn(0, 0);
+        publish("a", MANY);
+        assertThat(disk.records).containsExactly("+a");
     }
 
     @Test
