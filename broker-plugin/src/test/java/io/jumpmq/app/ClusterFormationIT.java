@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How processes become a cluster by other ways than a secret and the address of one of them. */
+@Tag("slow")
 class ClusterFormationIT {
     @TempDir
     private Path folder = Path.of("");

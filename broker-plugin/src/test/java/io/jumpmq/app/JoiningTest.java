@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.testing.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -201,6 +202,6 @@ class JoiningTest {
         assertThatThrownBy(() -> wiped.get(1, TimeUnit.SECONDS).close()).isInstanceOf(TimeoutException.class);
         awaitStatus(b, "a +follower +unreachable");
         ok(b, "cluster forget a --yes");
-        return wiped.get(30, TimeUnit.SECONDS);
+        return wiped.get(Timeouts.SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -1,5 +1,6 @@
 package io.jumpmq.store;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -436,6 +437,7 @@ class DecisionsTest {
 
     /** Step by step a ring can come to any shape, and no client could mend one that cannot be kept. */
     @Test
+    @Tag("slow")
     void aSnapshotHoldsARingOfAnyShape() throws Exception {
         int queues = 650;
         Catalog catalog = empty();
