@@ -1,6 +1,5 @@
 package io.jumpmq.app;
 
-import io.jumpmq.testing.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +7,7 @@ import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Settings;
 import io.jumpmq.store.DiskStore;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

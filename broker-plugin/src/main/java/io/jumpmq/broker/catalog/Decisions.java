@@ -7,6 +7,7 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * What comes of each command, by the state of the catalog alone: no clock, no chance, no order but one that every node has. So
@@ -46,12 +47,20 @@ final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> declareQueue(Command.DeclareQueue command) {
-        UnlimitedDeliveries.requireKnown(command, catalog.cluster());
+        List<Change> raised = UnlimitedDeliveries.requireKnown(command, catalog.cluster());
         requireAlive(command.connection());
         VirtualHost vhost = vhost(command);
-        return topology.declareQueue(vhost, command, catalog.highestQueueId() + 1).stream()
+        List<Change> declared = topology.declareQueue(vhost, command, catalog.highestQueueId() + 1).stream()
                 .map(queue -> (Change) locator.atHome(queue, vhost.policies(), command.isSpread()))
                 .toList();
+        return followedBy(declared, raised);
+    }
+
+    /** A command that changes nothing does not raise the catalog's version either. */
+    private static List<Change> followedBy(List<Change> changes, List<Change> raised) {
+        return changes.isEmpty()
+                ? changes
+                : Stream.concat(changes.stream(), raised.stream()).toList();
     }
 
     @Override
@@ -95,7 +104,9 @@ final class Decisions implements Command.Visitor<List<Change>> {
     public List<Change> setPolicy(Command.SetPolicy command) {
         Policy policy = command.policy();
         Policy existing = vhost(command).policy(policy.name(), policy.operator());
-        return policy.equals(existing) ? List.of() : List.of(new Change.PolicySet(command.vhost(), policy));
+        return followedBy(
+                policy.equals(existing) ? List.of() : List.of(new Change.PolicySet(command.vhost(), policy)),
+                UnlimitedDeliveries.requireKnown(command, catalog.cluster()));
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.Set;
@@ -82,6 +83,20 @@ class ClusterRecordTest {
         assertThat(catalog.cluster().version()).isEqualTo(ours + 1);
         assertThatThrownBy(() -> perform(new Command.AdmitMember(member(TWO, "n2"), 1)))
                 .hasMessageContaining("too old");
+    }
+
+    @Test
+    void aLoneFounderRaisesTheVersionWhenItFirstUsesANewRule() {
+        FieldTable unlimited = FieldTable.of(Map.of("x-queue-type", "quorum", "x-delivery-limit", -1L));
+        for (Command command : List.of(
+                new Command.DeclareQueue("/", "q", true, false, false, unlimited, ONE.operator()),
+                new Command.SetPolicy(
+                        "/", Policy.of("p", "", Policy.Target.QUEUES, 0, Map.of("delivery-limit", -1L), false)))) {
+            Catalog alone = empty();
+            ClusterRecord.founding(new UUID(1, 2), member(ONE, "n1")).forEach(alone::apply);
+            alone.decide(new Command.CreateVhost("/", "", Set.of())).forEach(alone::apply);
+            assertThat(alone.decide(command)).hasSize(2).endsWith(new Change.CatalogVersionRaised(3));
+        }
     }
 
     @Test
