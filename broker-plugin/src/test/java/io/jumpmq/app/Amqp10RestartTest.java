@@ -13,6 +13,7 @@ import com.rabbitmq.qpid.protonj2.client.Delivery;
 import com.rabbitmq.qpid.protonj2.client.Message;
 import com.rabbitmq.qpid.protonj2.client.Receiver;
 import com.rabbitmq.qpid.protonj2.client.Sender;
+import io.jumpmq.testing.Timeouts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Messages of AMQP 1.0 are kept as they came, and are the same for clients of both protocols after a restart. */
 class Amqp10RestartTest {
-    private static final int PATIENCE_SECONDS = 10;
 
     @TempDir
     private Path directory;
@@ -68,7 +68,7 @@ class Amqp10RestartTest {
     /** Sends a message that the broker has to accept. */
     private static void send(Sender sender, Message<?> message) throws Exception {
         assertThat(sender.send(message)
-                        .awaitSettlement(PATIENCE_SECONDS, TimeUnit.SECONDS)
+                        .awaitSettlement(Timeouts.SECONDS, TimeUnit.SECONDS)
                         .remoteState()
                         .isAccepted())
                 .isTrue();
@@ -97,7 +97,7 @@ class Amqp10RestartTest {
             connected(broker, connection -> {
                 Receiver receiver = connection.openReceiver("/queues/new");
                 for (Message<?> sent : messages()) {
-                    Delivery delivery = receiver.receive(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    Delivery delivery = receiver.receive(Timeouts.SECONDS, TimeUnit.SECONDS);
                     assertThat(delivery).as("%s", sent.body()).isNotNull();
                     Message<Object> message = delivery.message();
                     assertThat(message.body()).isEqualTo(sent.body());
@@ -131,7 +131,7 @@ class Amqp10RestartTest {
             connected(broker, connection -> {
                 Receiver receiver = connection.openReceiver("/queues/q");
                 for (String body : List.of("no header", "priority alone", "durable")) {
-                    Delivery delivery = receiver.receive(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    Delivery delivery = receiver.receive(Timeouts.SECONDS, TimeUnit.SECONDS);
                     assertThat(delivery).as(body).isNotNull();
                     assertThat(delivery.message().body()).isEqualTo(body);
                     assertThat(delivery.message().durable()).isEqualTo(body.equals("durable"));

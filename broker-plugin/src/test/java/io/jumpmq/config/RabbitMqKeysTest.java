@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Every key that RabbitMQ's schemas have had from 3.8 to 4.3 is a setting here, or it is decided what becomes of it. */
@@ -44,11 +45,10 @@ class RabbitMqKeysTest {
                 .toList();
         for (String line : lines("rabbitmq-keys.txt")) {
             String key = line.split(" [=:] ", 2)[0].trim();
-            String pattern = ("\\Q" + key + "\\E").replace("*", "\\E.+\\Q");
-            assertThat(keys).as(line).anySatisfy(known -> {
-                assertThat(known).matches(pattern);
-                assertThat(Options.ofKey(known)).isNull();
-            });
+            Pattern pattern = Pattern.compile(("\\Q" + key + "\\E").replace("*", "\\E.+\\Q"));
+            assertThat(keys)
+                    .as(line)
+                    .anyMatch(known -> pattern.matcher(known).matches() && Options.ofKey(known) == null);
         }
     }
 

@@ -15,6 +15,7 @@ import com.rabbitmq.client.amqp.Publisher;
 import com.rabbitmq.client.amqp.Requester;
 import com.rabbitmq.client.amqp.Responder;
 import com.rabbitmq.client.amqp.impl.AmqpEnvironmentBuilder;
+import io.jumpmq.testing.Timeouts;
 import jakarta.jms.DeliveryMode;
 import jakarta.jms.JMSContext;
 import jakarta.jms.JMSRuntimeException;
@@ -31,7 +32,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clients of AMQP 1.0 as applications use them: RabbitMQ's own for version 4, and JMS. */
 class Amqp10ClientsTest {
-    private static final int PATIENCE_SECONDS = 10;
 
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -50,11 +50,11 @@ class Amqp10ClientsTest {
     private static Publisher.Status publish(Publisher publisher, Message message) throws Exception {
         CompletableFuture<Publisher.Status> status = new CompletableFuture<>();
         publisher.publish(message, context -> status.complete(context.status()));
-        return status.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return status.get(Timeouts.SECONDS, TimeUnit.SECONDS);
     }
 
     private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
-        T next = queue.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        T next = queue.poll(Timeouts.SECONDS, TimeUnit.SECONDS);
         assertThat(next).as("a message").isNotNull();
         return next;
     }
@@ -132,7 +132,7 @@ class Amqp10ClientsTest {
                         .build()) {
             Message reply = requester
                     .publish(requester.message("hello".getBytes(UTF_8)))
-                    .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    .get(Timeouts.SECONDS, TimeUnit.SECONDS);
             assertThat(reply.body()).asString(UTF_8).isEqualTo("hello, all 1");
             assertThat(responder).isNotNull();
         }
@@ -189,7 +189,7 @@ class Amqp10ClientsTest {
                     .setProperty("colour", "green")
                     .send(destination, "hello");
             var consumer = context.createConsumer(destination);
-            TextMessage received = (TextMessage) consumer.receive(PATIENCE_SECONDS * 1_000);
+            TextMessage received = (TextMessage) consumer.receive(Timeouts.SECONDS * 1_000);
             assertThat(received.getText()).isEqualTo("hello");
             assertThat(received.getStringProperty("colour")).isEqualTo("green");
             received.acknowledge();
@@ -200,10 +200,10 @@ class Amqp10ClientsTest {
             TemporaryQueue answers = context.createTemporaryQueue();
             context.createProducer().setJMSReplyTo(answers).send(context.createQueue("/queues/" + queue), "a question");
             var question = context.createConsumer(context.createQueue("/queues/" + queue))
-                    .receive(PATIENCE_SECONDS * 1_000);
+                    .receive(Timeouts.SECONDS * 1_000);
             context.createProducer().send(question.getJMSReplyTo(), "an answer");
             try (var consumer = context.createConsumer(answers)) {
-                assertThat(consumer.receiveBody(String.class, PATIENCE_SECONDS * 1_000))
+                assertThat(consumer.receiveBody(String.class, Timeouts.SECONDS * 1_000))
                         .isEqualTo("an answer");
             }
             answers.delete();

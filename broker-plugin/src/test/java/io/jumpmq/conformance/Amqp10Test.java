@@ -18,6 +18,7 @@ import com.rabbitmq.qpid.protonj2.client.Sender;
 import com.rabbitmq.qpid.protonj2.client.SenderOptions;
 import com.rabbitmq.qpid.protonj2.client.Tracker;
 import com.rabbitmq.qpid.protonj2.client.exceptions.ClientException;
+import io.jumpmq.testing.Timeouts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -64,19 +65,19 @@ class Amqp10Test {
     }
 
     private Sender sender(String address) throws Exception {
-        return connection.openSender(address).openFuture().get(5, TimeUnit.SECONDS);
+        return connection.openSender(address).openFuture().get(Timeouts.SECONDS, TimeUnit.SECONDS);
     }
 
     private Receiver receiver(String queue, int credit) throws Exception {
         Receiver receiver = connection.openReceiver(
                 "/queues/" + queue, new ReceiverOptions().creditWindow(0).autoAccept(false));
-        receiver.openFuture().get(5, TimeUnit.SECONDS);
+        receiver.openFuture().get(Timeouts.SECONDS, TimeUnit.SECONDS);
         return credit == 0 ? receiver : receiver.addCredit(credit);
     }
 
     private static Delivery next(Receiver receiver) throws Exception {
-        Delivery delivery = receiver.receive(5, TimeUnit.SECONDS);
-        assertThat(delivery).as("a delivery within 5 s").isNotNull();
+        Delivery delivery = receiver.receive(Timeouts.SECONDS, TimeUnit.SECONDS);
+        assertThat(delivery).as("a delivery").isNotNull();
         return delivery;
     }
 
@@ -84,7 +85,9 @@ class Amqp10Test {
     void whatIsPublishedIsAcceptedAndDelivered() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         Tracker tracker = sender("/queues/" + queue).send(message("hello"));
-        assertThat(tracker.awaitSettlement(5, TimeUnit.SECONDS).remoteState().isAccepted())
+        assertThat(tracker.awaitSettlement(Timeouts.SECONDS, TimeUnit.SECONDS)
+                        .remoteState()
+                        .isAccepted())
                 .isTrue();
         Receiver receiver = receiver(queue, 1);
         Delivery delivery = next(receiver);
@@ -97,7 +100,7 @@ class Amqp10Test {
     private Sender accepted(Sender sender, String... texts) throws Exception {
         for (String text : texts) {
             assertThat(sender.send(message(text))
-                            .awaitSettlement(5, TimeUnit.SECONDS)
+                            .awaitSettlement(Timeouts.SECONDS, TimeUnit.SECONDS)
                             .remoteState()
                             .getType())
                     .isEqualTo(DeliveryState.Type.ACCEPTED);
@@ -133,7 +136,7 @@ class Amqp10Test {
         for (int i = 0; i < 200; i++) {
             broker.channel().basicPublish(exchange, "order " + i, null, ("order " + i).getBytes(UTF_8));
             sender.send(message("order " + i).to("/exchanges/" + exchange + "/order%20" + i))
-                    .awaitAccepted(5, TimeUnit.SECONDS);
+                    .awaitAccepted(Timeouts.SECONDS, TimeUnit.SECONDS);
         }
         int total = 0;
         for (String queue : queues) {
@@ -149,7 +152,9 @@ class Amqp10Test {
     void whatFindsNoQueueIsReleased() throws Exception {
         Tracker tracker =
                 sender("/exchanges/" + broker.exchange("direct") + "/nowhere").send(message("lost"));
-        assertThat(tracker.awaitSettlement(5, TimeUnit.SECONDS).remoteState().getType())
+        assertThat(tracker.awaitSettlement(Timeouts.SECONDS, TimeUnit.SECONDS)
+                        .remoteState()
+                        .getType())
                 .isEqualTo(DeliveryState.Type.RELEASED);
     }
 
@@ -166,7 +171,9 @@ class Amqp10Test {
     void whatAFullQueueRefusesIsRejected() throws Exception {
         String queue = broker.sharedQueue(Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
         Tracker refused = accepted(sender("/queues/" + queue), "first").send(message("second"));
-        assertThat(refused.awaitSettlement(5, TimeUnit.SECONDS).remoteState().getType())
+        assertThat(refused.awaitSettlement(Timeouts.SECONDS, TimeUnit.SECONDS)
+                        .remoteState()
+                        .getType())
                 .isEqualTo(DeliveryState.Type.REJECTED);
     }
 
@@ -185,7 +192,9 @@ class Amqp10Test {
         byte[] body = new byte[3_000_000];
         new Random(10).nextBytes(body);
         try (Connection small = connect(new ConnectionOptions().maxFrameSize(4096))) {
-            small.openSender("/queues/" + queue).send(Message.create(body)).awaitAccepted(5, TimeUnit.SECONDS);
+            small.openSender("/queues/" + queue)
+                    .send(Message.create(body))
+                    .awaitAccepted(Timeouts.SECONDS, TimeUnit.SECONDS);
             Receiver receiver = small.openReceiver("/queues/" + queue);
             assertThat(next(receiver).<byte[]>message().body()).isEqualTo(body);
         }
@@ -256,7 +265,7 @@ class Amqp10Test {
         Receiver low = receiver(queue, 10);
         Receiver high = connection.openReceiver(
                 "/queues/" + queue, new ReceiverOptions().creditWindow(0).properties(Map.of("rabbitmq:priority", 5)));
-        high.openFuture().get(5, TimeUnit.SECONDS);
+        high.openFuture().get(Timeouts.SECONDS, TimeUnit.SECONDS);
         high.addCredit(1);
         receiver(queue, 0); // When this one is there, so is the credit.
         broker.publish(queue, "1", "2");
@@ -284,7 +293,7 @@ class Amqp10Test {
         String queue = broker.sharedQueue(Map.of());
         broker.publish(queue, "1", "2");
         Receiver receiver = receiver(queue, 10);
-        receiver.drain().get(5, TimeUnit.SECONDS);
+        receiver.drain().get(Timeouts.SECONDS, TimeUnit.SECONDS);
         assertThat(receiver.queuedDeliveries()).isEqualTo(2);
         broker.publish(queue, "3");
         next(receiver);
@@ -315,14 +324,14 @@ class Amqp10Test {
         connection
                 .openReceiver("/queues/" + queue, new ReceiverOptions().closeHandler(consumer::complete))
                 .openFuture()
-                .get(5, TimeUnit.SECONDS);
+                .get(Timeouts.SECONDS, TimeUnit.SECONDS);
         connection
                 .openSender("/queues/" + queue, new SenderOptions().closeHandler(publisher::complete))
                 .openFuture()
-                .get(5, TimeUnit.SECONDS);
+                .get(Timeouts.SECONDS, TimeUnit.SECONDS);
         broker.channel().queueDelete(queue);
         for (CompletableFuture<ClientException> end : List.of(consumer, publisher)) {
-            assertThat(end.get(5, TimeUnit.SECONDS))
+            assertThat(end.get(Timeouts.SECONDS, TimeUnit.SECONDS))
                     .hasMessageContaining("queue '" + queue + "'")
                     .hasMessageContaining("amqp:resource-deleted");
         }
@@ -354,7 +363,7 @@ class Amqp10Test {
         expectRefused(
                 "amqp:invalid-field",
                 "a routing key has at most 255 bytes, not 256",
-                () -> tooLong.send(message("too long")).awaitSettlement(5, TimeUnit.SECONDS));
+                () -> tooLong.send(message("too long")).awaitSettlement(Timeouts.SECONDS, TimeUnit.SECONDS));
         assertThat(broker.next(queue).getEnvelope().getRoutingKey()).hasSize(255);
     }
 
@@ -367,7 +376,7 @@ class Amqp10Test {
         assertThat(broker.drain(queue)).containsExactly("one", "two", "three");
         expectRefused("amqp:not-found", "no queue 'none'", () -> receiver("none", 1));
         Receiver topic = connection.openReceiver("/topic/orders.#");
-        topic.openFuture().get(5, TimeUnit.SECONDS);
+        topic.openFuture().get(Timeouts.SECONDS, TimeUnit.SECONDS);
         broker.channel().basicPublish("amq.topic", "orders.new", null, "four".getBytes(UTF_8));
         assertThat(text(next(topic))).isEqualTo("four");
         sender("/exchange/amq.topic").send(message("five").subject("orders.old"));
@@ -383,7 +392,7 @@ class Amqp10Test {
                                 factory.getPort(),
                                 new ConnectionOptions().user("guest").password("wrong"))
                         .openFuture()
-                        .get(5, TimeUnit.SECONDS))
+                        .get(Timeouts.SECONDS, TimeUnit.SECONDS))
                 .hasMessageContaining("authenticat");
     }
 
@@ -393,7 +402,7 @@ class Amqp10Test {
         assertThatThrownBy(() -> connect(new ConnectionOptions().virtualHost("vhost:none"))
                         .openSession()
                         .openFuture()
-                        .get(5, TimeUnit.SECONDS))
+                        .get(Timeouts.SECONDS, TimeUnit.SECONDS))
                 .hasMessageContaining("vhost none not found");
     }
 

@@ -1,6 +1,5 @@
 package io.jumpmq.management;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -247,7 +246,7 @@ class AuditTest {
     }
 
     private void awaitLine(String text) {
-        await().atMost(20, SECONDS).untilAsserted(() -> assertThat(lines).anyMatch(line -> line.contains(text)));
+        await().untilAsserted(() -> assertThat(lines).anyMatch(line -> line.contains(text)));
     }
 
     @Test

@@ -8,6 +8,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.metrics.DropReason;
+import io.jumpmq.testing.Timeouts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -56,7 +57,7 @@ class GrafanaTest {
                 for (int i = 0; i < 100; i++) {
                     channel.basicPublish("orders", "k" + i, null, new byte[1]);
                 }
-                channel.waitForConfirmsOrDie(5000);
+                channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             }
             Set<String> exported =
                     Scrape.of(broker.prometheusPort(), "/metrics").names();
