@@ -7,21 +7,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Keys that documents name are keys of ours; those that are said to be missing are none. */
 class DocumentedKeysTest {
     private static final Path DOCUMENTS = Path.of("..", "docs");
-    private static final String MISSING = "## Not there yet";
+    private static final String MISSING = "## Missing features";
 
     /** A key with a dot, between backticks or before {@code = value}. */
     private static final Pattern KEY = Pattern.compile("`([a-z_]+(?:\\.[a-z0-9_*]+)+)(?: = [^`]*)?`");
 
-    /** What looks like a key: files, methods of AMQP, fields of the API. */
+    /** What looks like a key: files, methods and exchanges of AMQP, fields of the API. */
     private static final Pattern OTHER = Pattern.compile(
-            ".*\\.(conf|md|json|jar|log|sum|d)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|total\\.rss|io\\.jumpmq.*");
+            ".*\\.(conf|md|json|jar|log|sum|d)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\.jumpmq.*");
 
     private static List<String> keys(String text) {
         return KEY.matcher(text)
@@ -40,17 +41,16 @@ class DocumentedKeysTest {
         return Options.ALL.stream().anyMatch(option -> option.key().startsWith(key + "."));
     }
 
+    static List<String> pages() throws IOException {
+        try (Stream<Path> files = Files.list(DOCUMENTS)) {
+            Stream<String> guides =
+                    files.map(file -> file.getFileName().toString()).filter(name -> name.endsWith(".md"));
+            return Stream.concat(Stream.of("../README.md"), guides.sorted()).toList();
+        }
+    }
+
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "compatibility.md",
-                "operations.md",
-                "limits.md",
-                "http-api.md",
-                "plugins.md",
-                "store-format.md",
-                "../README.md"
-            })
+    @MethodSource("pages")
     void theyAreOurs(String document) throws IOException {
         String text = Files.readString(DOCUMENTS.resolve(document)).split(MISSING, 2)[0];
         assertThat(keys(text))

@@ -80,7 +80,7 @@ class DocumentsTest {
     @Test
     void noDifferenceIsToldTwice() throws IOException {
         List<String> subjects = tables(Path.of("docs/compatibility.md")).stream()
-                .flatMap(List::stream)
+                .flatMap(table -> table.stream().skip(2)) // The head and the rule repeat.
                 .map(row -> cells(row)[0].strip())
                 .toList();
         assertThat(subjects).hasSizeGreaterThan(40).doesNotHaveDuplicates();

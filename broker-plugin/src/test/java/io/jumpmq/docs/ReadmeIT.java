@@ -16,11 +16,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever types what the README shows, in its order, sees what it shows. */
+/** Runs the commands that the README and the guides show behind a prompt, and compares their output with what is shown. */
 class ReadmeIT {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final String PROMPT = "    $ ";
     private static final long PATIENCE_SECONDS = 120;
+
+    /** In the order of running: the hashing guide starts the server, and the security guide restarts it with HTTPS. */
+    private static final List<String> PAGES =
+            List.of("README.md", "docs/consistent-hashing.md", "docs/ring-file.md", "docs/cli.md", "docs/security.md");
 
     /** Commands whose numbers are another machine's: of these the words are compared. */
     private static final Pattern MEASURED = Pattern.compile("\\./jumpmq (server|perf|demo|uniformity) .*");
@@ -40,10 +44,10 @@ class ReadmeIT {
     private final int https = Ports.free();
     private @Nullable Process server;
 
-    private static List<Example> examples() throws IOException {
+    private static List<Example> examples(String page) throws IOException {
         List<Example> all = new ArrayList<>();
         boolean within = false;
-        for (String line : Files.readAllLines(ROOT.resolve("README.md"))) {
+        for (String line : Files.readAllLines(ROOT.resolve(page))) {
             if (line.startsWith(PROMPT)) {
                 all.add(new Example(line.substring(PROMPT.length()).replaceFirst(" +# .*", ""), new ArrayList<>()));
                 within = true;
@@ -77,7 +81,10 @@ class ReadmeIT {
         Files.copy(certificate.certificate(), folder.resolve("chain.pem"));
         Files.copy(certificate.certificate(), folder.resolve("ca.pem"));
         Files.copy(certificate.key(), folder.resolve("key.pem"));
-        List<Example> examples = examples();
+        List<Example> examples = new ArrayList<>();
+        for (String page : PAGES) {
+            examples.addAll(examples(page));
+        }
         assertThat(examples).hasSizeGreaterThan(15).anyMatch(Example::isServer);
         for (Example example : examples) {
             if (example.isServer()) {

@@ -55,13 +55,14 @@ class DocumentedVerbsTest {
 
     @Test
     void verbsInExamplesAreThere() throws IOException {
-        try (Stream<Path> files = Stream.of(
-                        "README.md", "docs/operations.md", "docs/limits.md", "docs/http-api.md", "docs/plugins.md")
-                .map(ROOT::resolve)) {
-            for (Path file : files.toList()) {
+        try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
+            Stream<Path> guides = files.filter(page -> page.toString().endsWith(".md"));
+            for (Path file :
+                    Stream.concat(Stream.of(ROOT.resolve("README.md")), guides).toList()) {
                 List<String> used = USED.matcher(Files.readString(file))
                         .results()
                         .map(match -> match.group(1))
+                        .filter(verb -> !verb.equals("help"))
                         .toList();
                 assertThat(Verbs.ALL.keySet()).as(file.toString()).containsAll(used);
             }
