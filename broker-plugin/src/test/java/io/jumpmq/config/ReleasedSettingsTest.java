@@ -1,6 +1,9 @@
 package io.jumpmq.config;
 
 import io.jumpmq.release.ReleasedList;
+import io.jumpmq.session.ConnectionSettings;
+import io.jumpmq.store.StoreSettings;
+import java.lang.reflect.RecordComponent;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -16,6 +19,13 @@ class ReleasedSettingsTest {
             SAMPLE_VALUES.stream()
                     .filter(value -> accepts(option, value))
                     .forEach(value -> settings.add(option.key(), "accepts " + value));
+        }
+        for (Record embedded : List.<Record>of(ConnectionSettings.DEFAULT, StoreSettings.DEFAULT)) {
+            for (RecordComponent component : embedded.getClass().getRecordComponents()) {
+                settings.add(
+                        embedded.getClass().getSimpleName() + ".DEFAULT",
+                        component.getName() + " = " + component.getAccessor().invoke(embedded));
+            }
         }
         settings.verify();
     }
