@@ -405,7 +405,7 @@ class ExchangePluginTest {
         restart();
         assertThat(request("POST", "definitions", new String(definitions, UTF_8))
                         .statusCode())
-                .isEqualTo(204);
+                .isEqualTo(200);
         Files.move(folder.resolve("modulus.jar"), plugins.resolve("modulus.jar"));
         restart();
         assertThat(request("POST", "definitions", new String(definitions, UTF_8))

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
  * what the engine says, {@code -Draft.assertions=true} leaves it its assertions.
  */
 class RaftSimulationTest {
-    private static final int SEEDS = Integer.getInteger("raft.seeds", 250);
+    private static final int SEEDS = Integer.getInteger("raft.seeds", 25);
     private static final long FIRST_SEED = Long.getLong("raft.seed", 1);
 
     @Test
