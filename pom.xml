@@ -83,6 +83,7 @@
     <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
     <failsafe-plugin.version>3.5.4</failsafe-plugin.version>
     <install-plugin.version>3.1.4</install-plugin.version>
+    <japicmp-plugin.version>0.27.0</japicmp-plugin.version>
     <jar-plugin.version>3.4.2</jar-plugin.version>
     <pitest-junit5-plugin.version>1.2.3</pitest-junit5-plugin.version>
     <pitest-plugin.version>1.30.0</pitest-plugin.version>
@@ -501,6 +502,7 @@
         <main.checks>-proc:none</main.checks>
         <test.checks>-proc:none</test.checks>
         <spotless.check.skip>true</spotless.check.skip>
+        <japicmp.skip>true</japicmp.skip>
         <skipITs>true</skipITs>
         <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
       </properties>

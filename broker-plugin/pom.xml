@@ -228,6 +228,76 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <!-- Programs that were built against a release still link and compile. The jars hold each release's public API. -->
+        <groupId>com.github.siom79.japicmp</groupId>
+        <artifactId>japicmp-maven-plugin</artifactId>
+        <version>${japicmp-plugin.version}</version>
+        <configuration>
+          <newVersions>
+            <configurationFile>
+              <path>${project.build.directory}/${project.build.finalName}.jar</path>
+            </configurationFile>
+            <configurationFile>
+              <path>${project.basedir}/../exchange-core/target/exchange-core-${project.version}.jar</path>
+            </configurationFile>
+          </newVersions>
+          <parameter>
+            <onlyModified>true</onlyModified>
+            <onlyBinaryIncompatible>true</onlyBinaryIncompatible>
+            <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+            <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+            <skipHtmlReport>true</skipHtmlReport>
+            <skipMarkdownReport>true</skipMarkdownReport>
+            <skipXmlReport>true</skipXmlReport>
+          </parameter>
+        </configuration>
+        <executions>
+          <execution>
+            <id>api-0e52d9b</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>cmp</goal>
+            </goals>
+            <configuration>
+              <oldVersion>
+                <file>
+                  <path>${project.basedir}/src/test/resources/releases/0e52d9b-api.jar</path>
+                </file>
+              </oldVersion>
+            </configuration>
+          </execution>
+          <execution>
+            <id>api-755b374</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>cmp</goal>
+            </goals>
+            <configuration>
+              <oldVersion>
+                <file>
+                  <path>${project.basedir}/src/test/resources/releases/755b374-api.jar</path>
+                </file>
+              </oldVersion>
+              <!-- The breaks that CHANGELOG.md announces: Message and RingChange are no longer records, and routers only read messages. -->
+              <parameter>
+                <excludes>
+                  <exclude>io.jumpmq.amqp.BasicProperties</exclude>
+                  <exclude>io.jumpmq.broker.message.Message#Message(java.lang.String,byte[],byte[],byte[])</exclude>
+                </excludes>
+                <overrideCompatibilityChangeParameters>
+                  <overrideCompatibilityChangeParameter>
+                    <compatibilityChange>SUPERCLASS_REMOVED</compatibilityChange>
+                    <binaryCompatible>true</binaryCompatible>
+                    <sourceCompatible>true</sourceCompatible>
+                    <semanticVersionLevel>PATCH</semanticVersionLevel>
+                  </overrideCompatibilityChangeParameter>
+                </overrideCompatibilityChangeParameters>
+              </parameter>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
