@@ -9,7 +9,7 @@ import java.util.function.Function;
 
 /**
  * Whether a history has an order that fits real time and explains every answer: the search of Wing and Gong ("Testing and verifying
- * concurrent objects", 1993), with Lowe's cache of what was tried. Decision 19 tells why no library does this.
+ * concurrent objects", 1993), with Lowe's cache of what was tried. Decision 6 tells why no library does this.
  */
 final class Linearizability<S> {
     /** When an operation was answered whose outcome nobody knows: it takes effect at any later time, or not at all. */

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What the table in {@code docs/store-format.md} says of a damage.
+ * What the table in {@code docs/store-recovery.md} says of a damage.
  *
  * @param outcomes one of these has to follow: the table does not say what exactly is flushed, or in an undocumented file written
  * @param lost the messages that are set aside, if some are
