@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -13,6 +15,7 @@ import org.junit.jupiter.api.Test;
 class GcMetricsTest {
     private static final int BYTES = 16 << 20;
     private static final String ALLOCATED = "jvm_gc_memory_allocated_bytes_total";
+    private static final String PROMOTED = "jvm_gc_memory_promoted_bytes_total";
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
@@ -38,17 +41,21 @@ class GcMetricsTest {
     void anArrayThatSurvivesAFullCollectionIsAllocatedPromotedAndLive() {
         System.gc();
         double allocated = value(ALLOCATED);
-        double promoted = value("jvm_gc_memory_promoted_bytes_total");
+        double promoted = value(PROMOTED);
         double pauses = majorPauses();
 
-        byte[] survivor = new byte[BYTES];
-        System.gc();
+        // The same collection may free what earlier tests left in the old generation.
+        List<byte[]> survivors = new ArrayList<>();
+        do {
+            survivors.add(new byte[BYTES]);
+            System.gc();
+        } while (value(PROMOTED) == promoted && survivors.size() < 16);
 
         assertThat(value(ALLOCATED)).isGreaterThanOrEqualTo(allocated + BYTES);
-        assertThat(value("jvm_gc_memory_promoted_bytes_total")).isGreaterThan(promoted);
+        assertThat(value(PROMOTED)).isGreaterThan(promoted);
         assertThat(value("jvm_gc_live_data_size_bytes")).isBetween((double) BYTES, value("jvm_gc_max_data_size_bytes"));
         assertThat(majorPauses()).isGreaterThan(pauses);
-        assertThat(survivor).hasSize(BYTES);
+        assertThat(survivors).hasSizeLessThan(16);
     }
 
     @Test
