@@ -1,6 +1,5 @@
 package io.jumpmq.app;
 
-import io.jumpmq.testing.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -25,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -222,8 +224,20 @@ class OldStoreTest {
             assertContains(catalog, expected.path("catalog"), "catalog");
         }
         if (takeMessages) {
-            assertContains(Contents.takeMessages(Endpoint.of(nodes.get(0))), expected.path("messages"), "messages");
+            JsonNode messages = Contents.takeMessages(Endpoint.of(nodes.get(0)));
+            assertContains(withUrgentFirst(messages), withUrgentFirst(expected.path("messages")), "messages");
         }
+    }
+
+    /** A quorum queue keeps order among its urgent messages (priority 5 here) and among the others; the releases ignored priority. */
+    private static JsonNode withUrgentFirst(JsonNode messages) {
+        ObjectNode sorted = messages.deepCopy();
+        List<JsonNode> quorum = messages.required("quorum")
+                .valueStream()
+                .sorted(Comparator.comparing(message -> !message.asText().contains("[a/b, e, 2, 5, ")))
+                .toList();
+        sorted.putArray("quorum").addAll(quorum);
+        return sorted;
     }
 
     /** Objects may have gained fields since the release; everything else is equal, and in the same order. */

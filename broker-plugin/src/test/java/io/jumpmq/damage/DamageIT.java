@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Directories that {@code kill -9} left are damaged in one place each and served: whatever happens to them is refused with its
- * place, served whole, or set aside and reported, as {@code docs/store-format.md} promises, and {@code jumpmq store check} tells
+ * place, served whole, or set aside and reported, as {@code docs/store-recovery.md} promises, and {@code jumpmq store check} tells
  * before which.
  *
  * <p>{@code -Ddamage.rounds=…}, {@code -Ddamage.bases=…} and {@code -Ddamage.seed=…} for more, and for others; {@code

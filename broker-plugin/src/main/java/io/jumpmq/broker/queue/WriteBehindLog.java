@@ -8,7 +8,7 @@ import java.util.ArrayDeque;
  * whose publisher waits for a confirm, and so knows what to send again after a crash.
  *
  * <p>Anything else that is asked of the log has it get what is held back first. Belongs to the queue's loop. Reasons and figures:
- * {@code docs/decisions/0025-write-behind.md}.
+ * {@code docs/decisions/0004-confirms.md}.
  */
 public final class WriteBehindLog implements MessageLog {
     /** The newest sample is one part in so many of the mean. */

@@ -70,8 +70,12 @@ class OutboxTest {
 
         @Override
         public void extend(int extension, ByteBuf content) {
-            assertThat(extension).isEqualTo(Numbers.RECEIVED);
-            receipts.add(content);
+            if (extension == Numbers.HELLO) {
+                assertThat(content.readInt()).isEqualTo(Numbers.PROTOCOL);
+            } else {
+                assertThat(extension).isEqualTo(Numbers.RECEIVED);
+                receipts.add(content);
+            }
         }
 
         @Override

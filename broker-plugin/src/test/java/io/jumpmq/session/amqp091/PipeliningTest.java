@@ -39,8 +39,8 @@ class PipeliningTest {
     }
 
     @Test
-    @SuppressWarnings("FutureReturnValueIgnored") // That the queue is gone says enough.
-    void aDeclarationIsAnsweredThoughTheQueueIsDeletedMeanwhile() {
+    @SuppressWarnings("FutureReturnValueIgnored") // The queue's new id shows that it was deleted.
+    void aQueueThatIsDeletedBeforeDeclareOkIsDeclaredAgain() {
         SteppedBroker broker = new SteppedBroker();
         SteppedClient client = broker.connect(ConnectionSettings.DEFAULT);
         ByteBuf first = SteppedClient.opening();
@@ -54,7 +54,7 @@ class PipeliningTest {
         write(second, 1, declare("q"));
         write(second, 1, new Method.BasicQos(0, 1, false));
         client.receive(ByteBufUtil.getBytes(second));
-        assertThat(broker.vhost().queue("q")).isNull();
+        assertThat(broker.vhost().requireQueue("q").id()).isNotEqualTo(id);
         assertThat(answers(client.written()))
                 .endsWith("channel.open-ok", "queue.declare-ok", "queue.declare-ok", "basic.qos-ok");
     }
