@@ -125,7 +125,10 @@ final class RunningBroker implements AutoCloseable {
         try (StartReport report = new StartReport()) {
             report.at("loads plugins");
             Plugins plugins = Plugins.load(settings.pluginsDirectory);
-            report.at("opens the directory " + settings.dataDirectory);
+            report.at(
+                    settings.dataDirectory == null
+                            ? "starts its event loops"
+                            : "opens the directory " + settings.dataDirectory);
             CompletableFuture<Throwable> defect = new CompletableFuture<>();
             RunningBroker broker = recover(settings, plugins, listening, guard, defect, report);
             try {

@@ -20,7 +20,7 @@ final class DeferredMessages {
     /**
      * A message that waits for room.
      *
-     * @param message null: nobody wants it any more; its publisher is told when those before it are durable
+     * @param message null: it has left its queue; its publisher gets the confirm when those before it are durable
      * @param footprint its message's when it came, in bytes: by now it may say more
      * @param fate see {@link Fate}
      */

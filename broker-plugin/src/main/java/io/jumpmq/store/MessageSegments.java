@@ -278,12 +278,7 @@ final class MessageSegments {
         progress.flushed(commit);
     }
 
-    /** {@link MessageIndex#find}. */
-    List<Slot> find(long queue, long from, int maxMessages, int maxBytes) {
-        return find(queue, from, Urgency.ANY, maxMessages, maxBytes);
-    }
-
-    /** The same, of one urgency. */
+    /** {@link MessageIndex#find}, for messages of one urgency. */
     List<Slot> find(long queue, long from, Urgency urgency, int maxMessages, int maxBytes) {
         return index.find(queue, from, mark -> Fate.selects(urgency, mark), maxMessages, maxBytes);
     }

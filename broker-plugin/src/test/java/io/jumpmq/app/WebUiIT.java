@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Needs Node.js, playwright-core and Chromium; where they are missing it is skipped, unless {@code
  * -Dclients.required=true}: then it fails.
  */
+@Tag("slow")
 class WebUiIT {
 
     private static final long PATIENCE_SECONDS = 600;
@@ -99,7 +100,6 @@ class WebUiIT {
     }
 
     @Test
-    @Tag("slow")
     void showsWhatIsDownWhenANodeIs() throws Exception {
         List<JumpMq> nodes = EmbeddedCluster.start(
                 3,

@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
@@ -383,7 +384,7 @@ final class BrokerStory {
 
     private static List<Stored> content(MessageSegments log, long queue) {
         return new SlotReader(List.of(BasicFormat.INSTANCE))
-                .read(log.find(queue, 0, Integer.MAX_VALUE, Integer.MAX_VALUE))
+                .read(log.find(queue, 0, Urgency.ANY, Integer.MAX_VALUE, Integer.MAX_VALUE))
                 .messages();
     }
 

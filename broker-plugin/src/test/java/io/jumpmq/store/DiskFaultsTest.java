@@ -1,5 +1,6 @@
 package io.jumpmq.store;
 
+import io.jumpmq.broker.queue.Urgency;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -196,7 +197,7 @@ class DiskFaultsTest {
                     Objects.requireNonNull(node.broker().catalog().vhost("/")).queues()) {
                 queues.add(queue.name());
                 for (Stored stored : new SlotReader(List.of(BasicFormat.INSTANCE))
-                        .read(log.find(queue.id(), 0, Integer.MAX_VALUE, Integer.MAX_VALUE))
+                        .read(log.find(queue.id(), 0, Urgency.ANY, Integer.MAX_VALUE, Integer.MAX_VALUE))
                         .messages()) {
                     found.add(name(new String(stored.message().body(), UTF_8)));
                 }

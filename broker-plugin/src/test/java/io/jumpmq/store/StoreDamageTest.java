@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.Permission;
 import io.jumpmq.session.amqp091.BasicFormat;
@@ -171,7 +172,7 @@ class StoreDamageTest {
             served.clear();
             for (long queue : log.index().queues()) {
                 SlotReader.Read read = new SlotReader(List.of(BasicFormat.INSTANCE))
-                        .read(log.find(queue, 0, Integer.MAX_VALUE, Integer.MAX_VALUE));
+                        .read(log.find(queue, 0, Urgency.ANY, Integer.MAX_VALUE, Integer.MAX_VALUE));
                 for (Stored stored : read.messages()) {
                     served.of(queue)
                             .put(stored.position(), new String(stored.message().body(), UTF_8));

@@ -44,23 +44,6 @@ public final class DeadLetter {
         this.deaths = deaths;
     }
 
-    /**
-     * Makes a dead letter.
-     *
-     * @param queue where it died
-     * @param exchange the dead-letter exchange
-     * @param routingKey what it is published with; null: what it was published with, its CC header included
-     */
-    public static DeadLetter of(
-            Message dead,
-            DeathReason reason,
-            String queue,
-            String exchange,
-            @Nullable String routingKey,
-            long nowMillis) {
-        return of(dead, reason, queue, exchange, routingKey, 0, nowMillis);
-    }
-
     /** Makes the dead letter of an entry, by the settings of the queue in which it died. */
     public static DeadLetter of(
             QueueEntry entry, DeathReason reason, String queue, QueueSettings settings, long nowMillis) {
@@ -75,7 +58,15 @@ public final class DeadLetter {
                 nowMillis);
     }
 
-    private static DeadLetter of(
+    /**
+     * Makes a dead letter.
+     *
+     * @param queue where it died
+     * @param exchange the dead-letter exchange
+     * @param routingKey what it is published with; null: what it was published with, its CC header included
+     * @param failures how many of its deliveries from a quorum queue failed; else 0
+     */
+    public static DeadLetter of(
             Message dead,
             DeathReason reason,
             String queue,

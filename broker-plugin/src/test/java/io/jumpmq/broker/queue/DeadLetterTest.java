@@ -22,7 +22,7 @@ class DeadLetterTest {
     void firstDeathIsToldInFull() {
         Message dead = message(Map.of("kept", "yes"), "60000");
 
-        DeadLetter letter = DeadLetter.of(dead, DeathReason.EXPIRED, "q1", "dlx", null, NOW);
+        DeadLetter letter = DeadLetter.of(dead, DeathReason.EXPIRED, "q1", "dlx", null, 0, NOW);
 
         assertThat(letter.message().exchange()).isEqualTo("dlx");
         assertThat(letter.message().routingKeyText()).isEqualTo("key");
@@ -142,7 +142,7 @@ class DeadLetterTest {
     void newRoutingKeyReplacesAllOldOnes() {
         Message dead = message(Map.of("CC", List.of("copy")), null);
 
-        DeadLetter letter = DeadLetter.of(dead, DeathReason.REJECTED, "q1", "dlx", "new", NOW);
+        DeadLetter letter = DeadLetter.of(dead, DeathReason.REJECTED, "q1", "dlx", "new", 0, NOW);
 
         assertThat(letter.message().routingKeyText()).isEqualTo("new");
         assertThat(headers(letter).get("CC")).isNull();
@@ -237,7 +237,7 @@ class DeadLetterTest {
     }
 
     private static DeadLetter die(Message message, DeathReason reason, String queue) {
-        return DeadLetter.of(message, reason, queue, "dlx", null, NOW);
+        return DeadLetter.of(message, reason, queue, "dlx", null, 0, NOW);
     }
 
     /** A message that expired in one queue after the other. */

@@ -200,8 +200,8 @@ class Amqp10FormatTest {
         expectDurability(sent, stored, deliveryMode);
         MessageHeader reread = Amqp10Format.INSTANCE.header(sent.header().encoded());
         expectDurability(new Message("ex", sent.routingKey(), reread, sent.body()), stored, deliveryMode);
-        Message letter =
-                DeadLetter.of(sent, DeathReason.EXPIRED, "q", "dlx", null, NOW).message();
+        Message letter = DeadLetter.of(sent, DeathReason.EXPIRED, "q", "dlx", null, 0, NOW)
+                .message();
         expectDurability(letter, stored, deliveryMode);
         assertThat(annotations(delivered(sent)).keySet()).isSubsetOf("x-exchange", "x-routing-key", "x-a");
         assertThat(sent.headers().keySet()).isSubsetOf("x-a").hasSize(header.startsWith("005372") ? 1 : 0);
@@ -378,7 +378,7 @@ class Amqp10FormatTest {
         Message message = published(source);
         assertThat(VirtualHost.copies(message)).isEmpty();
         assertThat(properties(message).headers()).isEqualTo(FieldTable.of(sent));
-        Message letter = DeadLetter.of(message, DeathReason.EXPIRED, "q", "dlx", "own", NOW)
+        Message letter = DeadLetter.of(message, DeathReason.EXPIRED, "q", "dlx", "own", 0, NOW)
                 .message();
         assertThat(letter.headers()).containsAllEntriesOf(sent);
 
@@ -578,9 +578,9 @@ class Amqp10FormatTest {
     void aDeadLetterHasTheSameBareMessageAndTellsItsDeaths() {
         byte[] came = encoded(full());
         Message dead = published(came);
-        Message first =
-                DeadLetter.of(dead, DeathReason.EXPIRED, "q1", "dlx", null, NOW).message();
-        Message letter = DeadLetter.of(first, DeathReason.REJECTED, "q2", "dlx", "other", NOW + 5_000)
+        Message first = DeadLetter.of(dead, DeathReason.EXPIRED, "q1", "dlx", null, 0, NOW)
+                .message();
+        Message letter = DeadLetter.of(first, DeathReason.REJECTED, "q2", "dlx", "other", 0, NOW + 5_000)
                 .message();
         assertThat(letter.header().expirationMillis()).isEqualTo(MessageHeader.NEVER);
         assertThat(letter.header().persistent()).isTrue();
@@ -637,7 +637,7 @@ class Amqp10FormatTest {
         Message theirs = died.in(Amqp10Format.INSTANCE);
         assertThat(properties(theirs).headers()).isEqualTo(died.header().headers());
         // And a queue that a message of either has been in is known again.
-        assertThat(DeadLetter.of(theirs, DeathReason.EXPIRED, "q2", "x", null, NOW)
+        assertThat(DeadLetter.of(theirs, DeathReason.EXPIRED, "q2", "x", null, 0, NOW)
                         .closesCycle("q"))
                 .isTrue();
     }
@@ -646,11 +646,11 @@ class Amqp10FormatTest {
     void aDeadLetterWithAKeyOfItsOwnHasNoCopies() {
         Message dead = basic(Map.of("CC", List.of("copy"))).in(Amqp10Format.INSTANCE);
         assertThat(dead.headers()).containsOnlyKeys("CC");
-        assertThat(DeadLetter.of(dead, DeathReason.EXPIRED, "q", "dlx", null, NOW)
+        assertThat(DeadLetter.of(dead, DeathReason.EXPIRED, "q", "dlx", null, 0, NOW)
                         .message()
                         .headers())
                 .containsKey("CC");
-        assertThat(DeadLetter.of(dead, DeathReason.EXPIRED, "q", "dlx", "own", NOW)
+        assertThat(DeadLetter.of(dead, DeathReason.EXPIRED, "q", "dlx", "own", 0, NOW)
                         .message()
                         .headers())
                 .doesNotContainKey("CC");

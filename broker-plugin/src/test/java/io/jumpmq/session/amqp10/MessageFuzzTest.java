@@ -79,8 +79,8 @@ class MessageFuzzTest {
         message.messageId();
         message.correlationId();
         message.timestamp();
-        Message letter =
-                DeadLetter.of(message, DeathReason.EXPIRED, "q", "dlx", null, 0).message();
+        Message letter = DeadLetter.of(message, DeathReason.EXPIRED, "q", "dlx", null, 0, 0)
+                .message();
         for (Message each : List.of(message, letter)) {
             byte[] leaves = sent(each, true, 0);
             assertThat(read(leaves).body()).isEqualTo(each.body());
