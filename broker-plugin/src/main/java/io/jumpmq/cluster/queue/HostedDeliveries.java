@@ -148,7 +148,7 @@ final class HostedDeliveries {
         if (noAck) {
             drops.count(DropReason.CONSUMER_GONE, queue, 1);
         } else {
-            queue.settle(loop, Settlement.REQUEUE, delivery);
+            queue.settle(loop, Settlement.RELEASE, delivery);
             late.add(queue);
         }
     }

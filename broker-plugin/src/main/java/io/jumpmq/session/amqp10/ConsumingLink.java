@@ -300,7 +300,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 session.connection().countUndelivered(record);
             } else {
                 late = true;
-                queue.settle(loop, Settlement.REQUEUE, delivery);
+                queue.settle(loop, Settlement.RELEASE, delivery);
             }
             return;
         }
@@ -427,23 +427,28 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 unsettled.add(ours.delivery);
             }
         }
+        List<Delivery> unsent = new ArrayList<>(); // These have not failed, and do not count towards a delivery limit.
         for (Waiting waiting : session.takeWaiting(this)) {
             session.connection().machine().memory().keep(-waiting.heldBytes());
             if (terms.noAck()) {
                 session.connection().countUndelivered(record);
             } else {
-                unsettled.add(waiting.delivery);
+                unsent.add(waiting.delivery);
             }
         }
         Runnable left = () -> session.declarations().withdraw(link, then);
         ConsumerExit exit = session.connection().context().broker().consumerExit();
         queue.close(loop, List.of(number), unsettled, exit, closing -> {
             if (late) {
-                queue.close(loop, List.of(), List.of(), exit, again -> left.run()); // After what was on its way.
+                queue.close(loop, List.of(), List.of(), exit, again -> left.run()); // After the deliveries in flight.
             } else {
                 left.run();
             }
         });
+        if (!unsent.isEmpty()) {
+            late = true;
+            queue.settle(loop, Settlement.RELEASE, unsent);
+        }
     }
 
     @Override

@@ -34,19 +34,20 @@ final class Termini {
     private static final Symbol LIFETIME_POLICY = Symbol.valueOf("lifetime-policy");
     private static final Symbol PAIRED = Symbol.valueOf("paired");
 
-    /** The descriptors of the JMS filters, whose clients assume that they are applied. */
-    private static final Set<Object> JMS_FILTERS = Set.of(
+    /** The descriptors of the filters that select messages: those of JMS, and of AMQP Filter Expressions. */
+    private static final Set<Object> MESSAGE_FILTERS = Set.of(
             Symbol.valueOf("apache.org:no-local-filter:list"),
             UnsignedLong.valueOf(0x0000_468c_0000_0003L),
             Symbol.valueOf("apache.org:selector-filter:string"),
-            UnsignedLong.valueOf(0x0000_468c_0000_0004L));
+            UnsignedLong.valueOf(0x0000_468c_0000_0004L),
+ Symbol.valueOf("amqp:sql-filter"), UnsignedLong.valueOf(0x120), Symbol.valueOf("amqp:properties-filter"), UnsignedLong.valueOf(0x173), Symbol.valueOf("amqp:application-properties-filter"), UnsignedLong.valueOf(0x174));
 
     private Termini() {}
 
     /**
      * Checks a source before anything is declared for it.
      *
-     * @throws AmqpException NOT_IMPLEMENTED for a browser, a JMS filter, and a durable or shared subscription to an exchange
+     * @throws AmqpException NOT_IMPLEMENTED for a browser, a message filter, and a durable or shared subscription to an exchange
      */
     static void requireSupported(Source asked) {
         boolean subscribes = isSubscription(asked);
@@ -63,8 +64,8 @@ final class Termini {
                     + " To inspect a queue, get and requeue its messages in the management UI or HTTP API");
         }
         Map<?, ?> filters = asked.getFilter();
-        if (filters != null && filters.values().stream().anyMatch(Termini::isJmsFilter)) {
-            throw unsupported("message selectors and no-local are not supported: the link would consume every message."
+        if (filters != null && filters.values().stream().anyMatch(Termini::selectsMessages)) {
+            throw unsupported("message selectors, filters and no-local are not supported: the link would consume every message."
                     + " Route the wanted messages to a queue of their own, for example with a headers exchange");
         }
     }
@@ -74,10 +75,10 @@ final class Termini {
         return Address.boundBy(source.getAddress()) != null;
     }
 
-    private static boolean isJmsFilter(@Nullable Object filter) {
+    private static boolean selectsMessages(@Nullable Object filter) {
         return filter instanceof DescribedType described
                 && described.getDescriptor() != null
-                && JMS_FILTERS.contains(described.getDescriptor())
+                && MESSAGE_FILTERS.contains(described.getDescriptor())
                 && !"".equals(described.getDescribed()); // An empty selector selects everything.
     }
 

@@ -59,6 +59,8 @@ class AttachTest {
                 request("browsing", "new", source -> source.setDistributionMode(Symbol.valueOf("copy"))),
                 request("selectors", "/queues/q", filter(UnsignedLong.valueOf(0x468c_0000_0004L), "a = 1")),
                 request("selectors", "/queues/q", filter(Symbol.valueOf("apache.org:selector-filter:string"), "a = 1")),
+                request("filters", "/queues/q", filter(Symbol.valueOf("amqp:sql-filter"), "a = 1")),
+                request("filters", "/queues/q", filter(UnsignedLong.valueOf(0x174), Map.of("a", 1))),
                 request("no-local", "/topic/a", filter(UnsignedLong.valueOf(0x468c_0000_0003L), List.of())),
                 request("durable", "/topic/a", source -> source.setDurable(TerminusDurability.UNSETTLED_STATE)),
                 request(

@@ -1,5 +1,8 @@
 package io.jumpmq.session.amqp10;
 
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.simulation.SimulatedNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.metrics.DropReason;
@@ -60,6 +63,21 @@ class UnsignedFieldsTest {
                 talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "max-message-size 500");
         assertThat(talk.queue().ready()).isEqualTo(settled ? 2 : 3);
         assertThat(talk.heard(End.class)).isEmpty();
+    }
+
+    @Test
+    void aMessageThatWasTooLargeToSendDoesNotCountTowardsTheDeliveryLimit() {
+        FieldTable arguments = FieldTable.of(Map.of("x-queue-type", "quorum", "x-delivery-limit", 0));
+        talk.administer(new Command.DeclareQueue(SimulatedNode.VHOST, "limited", true, false, false, arguments, talk.node.broker().operator()));
+        talk.say(FrameClient.publisher(1, "/queues/limited"));
+        talk.publish(1, Conversation.message("x".repeat(1_000)));
+        talk.publish(1, Conversation.message("behind it"));
+        Attach attach = FrameClient.consumer(0, "limited", false);
+        attach.setMaxMessageSize(UnsignedLong.valueOf(500));
+        talk.say(attach);
+        talk.grant(0, 10);
+        Conversation.expect(talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "stays in its queue");
+        assertThat(talk.node.vhost().requireQueue("limited").port().figures().ready()).isEqualTo(2);
     }
 
     @Test
