@@ -1,5 +1,6 @@
 package io.jumpmq.cli;
 
+import io.jumpmq.text.Suggestion;
 import io.jumpmq.cli.http.ManagementException;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;

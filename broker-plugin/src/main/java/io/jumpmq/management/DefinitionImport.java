@@ -29,6 +29,9 @@ final class DefinitionImport {
     private static final String NO_STREAMS = "streams are not supported";
     private static final String NO_FEDERATION = "federation is not supported";
 
+    private static final List<String> USER_LIMITS = List.of("max-connections", "max-channels");
+    private static final List<String> VHOST_LIMITS = List.of("max-connections", "max-queues");
+
     /** Top-level objects of RabbitMQ's exports that only describe the exported virtual host. */
     private static final Set<String> DESCRIPTIONS = Set.of("metadata", "limits");
 
@@ -183,7 +186,7 @@ final class DefinitionImport {
         }
     }
 
-    private static void addVhost(Element element, Fields fields) {
+    private void addVhost(Element element, Fields fields) {
         Fields metadata = fields.object("metadata");
         String type = fields.text("default_queue_type", metadata.text("default_queue_type", ""));
         boolean streams = type.equals("stream") || type.equals("rabbit_stream_queue");
@@ -193,6 +196,13 @@ final class DefinitionImport {
                 AccessResources.tags(
                         (fields.has("tags") ? fields : metadata).node().get("tags")),
                 streams ? "" : AccessResources.queueType(fields)));
+        if (fields.node().path("limits").isObject() && !fields.node().path("limits").isEmpty()) {
+            commands.add(element.place, RuntimeParameters.command(RuntimeParameters.LIMITS, element.name, "limits", fields.object("limits")));
+            warnOfUnknownLimits(element, fields.object("limits"), VHOST_LIMITS);
+        }
+        if (fields.node().path("tracing").asBoolean()) {
+            element.warn("tracing is not imported: turn it on with 'jumpmq ctl trace_on'");
+        }
         if (streams) {
             element.warn(NO_STREAMS + ": its default queue type is classic");
         }
@@ -206,9 +216,18 @@ final class DefinitionImport {
         Command user = AccessResources.command(name, fields);
         if (fields.node().has("limits")) {
             element.add(user, new Command.SetUserLimits(name, UserLimitResources.limits(fields.object("limits"))));
+            warnOfUnknownLimits(element, fields.object("limits"), USER_LIMITS);
         } else {
             element.add(user);
         }
+    }
+
+    private static void warnOfUnknownLimits(Element element, Fields limits, List<String> known) {
+        limits.node().fieldNames().forEachRemaining(limit -> {
+            if (!known.contains(limit)) {
+                element.warn("the limit '" + limit + "' is ignored; the limits are " + String.join(" and ", known));
+            }
+        });
     }
 
     /** The id of the cluster that wrote the file is no definition: no import takes it, RabbitMQ's neither. */
@@ -225,9 +244,11 @@ final class DefinitionImport {
         String component = fields.requiredText("component");
         switch (component) {
             case RuntimeParameters.OPERATOR_POLICY -> addPolicy(element, fields.object("value"), true);
-            case RuntimeParameters.LIMITS ->
+            case RuntimeParameters.LIMITS -> {
                 element.add(RuntimeParameters.command(
                         component, element.vhost(), fields.requiredText("name"), fields.object("value")));
+                warnOfUnknownLimits(element, fields.object("value"), VHOST_LIMITS);
+            }
             case "shovel" -> element.skip("shovels are not supported");
             case "federation-upstream", "federation-upstream-set" -> element.skip(NO_FEDERATION);
             default -> element.skip("parameters of this component are not supported");

@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import io.jumpmq.text.Suggestion;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.Locale;
@@ -96,14 +97,18 @@ enum DefinitionSection {
 
     /** The absent optional field that another one is a misspelling of. Other unknown fields are usual: exports have many. */
     Optional<String> meantBy(String field, JsonNode element) {
+        if (field.equals("vhost") || words(required + " " + optional).contains(field)) {
+            return Optional.empty();
+        }
         return words(optional).stream()
                 .filter(known -> !element.has(known) && isSpeltLike(field, known))
                 .findFirst();
     }
 
-    /** Whether two names differ at most in case, separators and a plural s. */
-    static boolean isSpeltLike(String a, String b) {
-        return stem(a).equals(stem(b));
+    /** Whether two names differ only by a typing mistake, an abbreviation, case, separators or a plural s. */
+    static boolean isSpeltLike(String given, String known) {
+        String stem = stem(given);
+        return Suggestion.isNear(stem, stem(known)) || (stem.length() >= 3 && stem(known).startsWith(stem));
     }
 
     private static String stem(String name) {

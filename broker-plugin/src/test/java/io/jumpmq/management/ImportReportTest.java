@@ -138,6 +138,21 @@ class ImportReportTest {
     }
 
     @Test
+    void typingMistakesInFieldsAndLimitsAreReported() {
+        String file = """
+            {"vhosts": [{"name": "v", "tracing": true, "limits": {"max-queues": 5, "max-conections": 1}}],
+             "users": [{"name": "ann", "pasword": "p", "tags": [], "limits": {"max-chanels": 1}}],
+             "queues": [{"name": "a", "vhost": "v", "durabel": false, "argumnets": {}, "node": "n"},
+                        {"name": "b", "vhost": "v", "args": {}}]}
+            """;
+        assertThat(remarks(api.post("definitions", file).expect(200).json(), "warnings"))
+                .hasSize(7)
+                .asString()
+                .contains("tracing is not", "'max-conections' is ignored", "'max-chanels' is ignored", "mean 'password'", "mean 'durable'", "'argumnets' is ignored", "'args' is ignored");
+        assertThat(api.get("vhost-limits/v").json().at("/0/value/max-queues").asInt()).isEqualTo(5);
+    }
+
+    @Test
     void anImportIntoOneVirtualHostReportsTheUsersThatItSkips() {
         String file = "{\"users\": [{\"name\": \"ann\"}], \"queues\": [{\"name\": \"q\"}]}";
         assertThat(remarks(api.post("definitions/%2F", file).expect(200).json(), "skipped"))

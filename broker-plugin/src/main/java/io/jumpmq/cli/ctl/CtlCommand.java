@@ -2,7 +2,7 @@ package io.jumpmq.cli.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.Console;
-import io.jumpmq.cli.Suggestion;
+import io.jumpmq.text.Suggestion;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;

@@ -1,4 +1,4 @@
-package io.jumpmq.cli;
+package io.jumpmq.text;
 
 import java.util.Collection;
 import java.util.Comparator;
@@ -9,12 +9,17 @@ public final class Suggestion {
 
     /** A question such as "; did you mean 'show'?", or nothing if nothing known is near. */
     public static String of(String given, Collection<String> known) {
-        int near = Math.max(1, given.length() / 3);
         return known.stream()
-                .filter(word -> distance(given, word) <= near)
+                .filter(word -> isNear(given, word))
                 .min(Comparator.comparingInt(word -> distance(given, word)))
                 .map(word -> "; did you mean '" + word + "'?")
                 .orElse("");
+    }
+
+    /** Whether a word differs from a known one in at most a third of its letters. */
+    public static boolean isNear(String given, String known) {
+        int near = Math.max(1, given.length() / 3);
+        return Math.abs(given.length() - known.length()) <= near && distance(given, known) <= near;
     }
 
     /** How many letters are missing, too many, others or swapped with their neighbour (optimal string alignment). */

@@ -1,4 +1,4 @@
-package io.jumpmq.cli;
+package io.jumpmq.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
