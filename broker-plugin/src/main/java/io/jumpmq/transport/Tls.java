@@ -35,6 +35,8 @@ public final class Tls {
     private static final Pattern CERTIFICATE =
             Pattern.compile("-----BEGIN (?:X509 )?CERTIFICATE-----[^-]+-----END (?:X509 )?CERTIFICATE-----");
 
+    private static final Pattern CERTIFICATE_START = Pattern.compile("(?m)^-----BEGIN (?:X509 )?CERTIFICATE-----");
+
     private final Chain certificates;
     private final @Nullable Chain authorities;
     private final JdkSslContext context;
@@ -48,7 +50,8 @@ public final class Tls {
     public record Chain(Path file, List<X509Certificate> certificates) {
         private static Chain read(Path file) throws FileSystemException {
             List<X509Certificate> certificates = new ArrayList<>();
-            Matcher matcher = CERTIFICATE.matcher(text(file));
+            String text = text(file);
+            Matcher matcher = CERTIFICATE.matcher(text);
             try {
                 CertificateFactory factory = CertificateFactory.getInstance("X.509");
                 while (matcher.find()) {
@@ -59,6 +62,9 @@ public final class Tls {
             }
             if (certificates.isEmpty()) {
                 throw unusable(file, "it holds no certificate in PEM", null);
+            }
+            if (CERTIFICATE_START.matcher(text).results().count() > certificates.size()) {
+                throw unusable(file, "a certificate in it is truncated", null);
             }
             return new Chain(file, List.copyOf(certificates));
         }
@@ -93,6 +99,9 @@ public final class Tls {
                     .protocols(PROTOCOLS);
             if (trusted != null) {
                 builder.trustManager(trusted.certificates);
+            }
+            if (KeyMatch.isMismatch(text(key), own.certificates.get(0))) {
+                throw unusable(key, "it is not the key of the first certificate in " + certificates, null);
             }
             SSLParameters parameters = new SSLParameters(null, PROTOCOLS);
             if (verify && require) {

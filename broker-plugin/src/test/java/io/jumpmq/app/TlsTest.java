@@ -169,6 +169,15 @@ class TlsTest {
         refused(directory, server.key(), null, directory + ": it cannot be read");
     }
 
+    @Test
+    void aKeyOfAnotherCertificateAndATruncatedCertificateAreRefused() throws Exception {
+        TestCertificate other = TestCertificate.authority(directory, "mismatch");
+        refused(server.certificate(), other.key(), null, "it is not the key of the first certificate");
+        String whole = Files.readString(other.certificate());
+        Path bundle = Files.writeString(directory.resolve("bundle"), whole + "\n" + whole.substring(0, 100));
+        refused(server.certificate(), server.key(), bundle, "a certificate in it is truncated");
+    }
+
     private static void refused(Path certificate, Path key, @Nullable Path authorities, String why) {
         assertThatThrownBy(() -> Tls.load(certificate, key, authorities, false, false))
                 .isInstanceOf(FileSystemException.class)
