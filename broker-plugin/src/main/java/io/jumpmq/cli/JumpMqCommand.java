@@ -1,7 +1,7 @@
 package io.jumpmq.cli;
 
-import io.jumpmq.text.Suggestion;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.text.Suggestion;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;

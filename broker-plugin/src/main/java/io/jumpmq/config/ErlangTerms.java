@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -20,6 +22,12 @@ final class ErlangTerms {
 
     private static final Pattern DOCUMENT = Pattern.compile("\\s*\\[\\s*(\\{|]\\s*\\.)");
     private static final Pattern BACKENDS = Pattern.compile("\\bauth_backends[\\s,'\"]*\\[([^]]*)]");
+
+    /** Terms that restrict who may log in, and the setting to write instead. */
+    private static final Map<String, Pattern> RESTRICTIONS = new TreeMap<>(Map.of(
+            "auth_mechanisms", Pattern.compile("\\bauth_mechanisms[\\s,]*\\[(?![^]]*PLAIN)"),
+            "loopback_users", Pattern.compile("\\bloopback_users[\\s,]*\\[[^]]*\"(?!guest\")\\w"),
+            "ssl_options.fail_if_no_peer_cert", Pattern.compile("\\bfail_if_no_peer_cert[\\s,]*true")));
 
     private ErlangTerms() {}
 
@@ -41,6 +49,13 @@ final class ErlangTerms {
             if (terms.contains("{")) {
                 problems.warning(file + NOT_READ);
                 requireInternalBackend(file.toString(), terms, problems);
+                RESTRICTIONS.forEach((key, term) -> {
+                    if (term.matcher(terms).find()) {
+                        problems.error(
+                                file + " restricts access, but JumpMQ does not read it: move that rule to the setting "
+                                        + key);
+                    }
+                });
             }
         } catch (IOException e) {
             problems.warning(file + " is ignored, and cannot be read: " + TextFile.reason(e));

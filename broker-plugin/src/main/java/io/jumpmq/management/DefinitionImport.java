@@ -196,8 +196,12 @@ final class DefinitionImport {
                 AccessResources.tags(
                         (fields.has("tags") ? fields : metadata).node().get("tags")),
                 streams ? "" : AccessResources.queueType(fields)));
-        if (fields.node().path("limits").isObject() && !fields.node().path("limits").isEmpty()) {
-            commands.add(element.place, RuntimeParameters.command(RuntimeParameters.LIMITS, element.name, "limits", fields.object("limits")));
+        if (fields.node().path("limits").isObject()
+                && !fields.node().path("limits").isEmpty()) {
+            commands.add(
+                    element.place,
+                    RuntimeParameters.command(
+                            RuntimeParameters.LIMITS, element.name, "limits", fields.object("limits")));
             warnOfUnknownLimits(element, fields.object("limits"), VHOST_LIMITS);
         }
         if (fields.node().path("tracing").asBoolean()) {

@@ -1,7 +1,7 @@
 package io.jumpmq.management;
 
-import io.jumpmq.text.Suggestion;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.text.Suggestion;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -108,7 +108,8 @@ enum DefinitionSection {
     /** Whether two names differ only by a typing mistake, an abbreviation, case, separators or a plural s. */
     static boolean isSpeltLike(String given, String known) {
         String stem = stem(given);
-        return Suggestion.isNear(stem, stem(known)) || (stem.length() >= 3 && stem(known).startsWith(stem));
+        return Suggestion.isNear(stem, stem(known))
+                || (stem.length() >= 3 && stem(known).startsWith(stem));
     }
 
     private static String stem(String name) {

@@ -13,7 +13,8 @@ import java.util.regex.Pattern;
 /** Checks that a private key belongs to a certificate. Java starts a listener without that check, and then fails every handshake. */
 final class KeyMatch {
     private static final Pattern PKCS8 = Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]+)-----END");
-    private static final Map<String, String> SIGNATURES = Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA", "EdDSA", "EdDSA");
+    private static final Map<String, String> SIGNATURES =
+            Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA", "EdDSA", "EdDSA");
 
     private KeyMatch() {}
 
@@ -27,7 +28,9 @@ final class KeyMatch {
         }
         try {
             Signature signature = Signature.getInstance(scheme);
-            signature.initSign(KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(key.group(1)))));
+            signature.initSign(KeyFactory.getInstance(algorithm)
+                    .generatePrivate(
+                            new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(key.group(1)))));
             signature.update(certificate.getSignature());
             byte[] signed = signature.sign();
             signature.initVerify(certificate.getPublicKey());

@@ -74,6 +74,19 @@ class AccessRestrictionsTest {
     }
 
     @Test
+    void accessRulesInErlangTermsStopTheStart() throws IOException {
+        Path advanced = folder.resolve("advanced.config");
+        Files.writeString(
+                advanced, "[{rabbit, [{auth_mechanisms, ['PLAIN', 'EXTERNAL']}, {loopback_users, [<<\"guest\">>]}]}].");
+        assertThat(read("").warnings()).hasSize(1);
+        Files.writeString(advanced, """
+                [{rabbit, [{auth_mechanisms, ['EXTERNAL']}, {loopback_users, [<<"guest">>, <<"admin">>]},
+                           {ssl_options, [{fail_if_no_peer_cert, true}]}]}].""");
+        assertThatThrownBy(() -> read(""))
+                .hasMessageContainingAll("auth_mechanisms", "loopback_users", "fail_if_no_peer_cert");
+    }
+
+    @Test
     void backendsInErlangTermsCountToo() throws IOException {
         Path advanced = folder.resolve("advanced.config");
         Files.writeString(advanced, "% {auth_backends, [ldap]}\n[].");

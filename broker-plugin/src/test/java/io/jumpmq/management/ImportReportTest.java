@@ -148,8 +148,16 @@ class ImportReportTest {
         assertThat(remarks(api.post("definitions", file).expect(200).json(), "warnings"))
                 .hasSize(7)
                 .asString()
-                .contains("tracing is not", "'max-conections' is ignored", "'max-chanels' is ignored", "mean 'password'", "mean 'durable'", "'argumnets' is ignored", "'args' is ignored");
-        assertThat(api.get("vhost-limits/v").json().at("/0/value/max-queues").asInt()).isEqualTo(5);
+                .contains(
+                        "tracing is not",
+                        "'max-conections' is ignored",
+                        "'max-chanels' is ignored",
+                        "mean 'password'",
+                        "mean 'durable'",
+                        "'argumnets' is ignored",
+                        "'args' is ignored");
+        assertThat(api.get("vhost-limits/v").json().at("/0/value/max-queues").asInt())
+                .isEqualTo(5);
     }
 
     @Test

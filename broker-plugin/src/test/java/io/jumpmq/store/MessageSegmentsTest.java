@@ -594,7 +594,8 @@ class MessageSegmentsTest {
         log = MessageSegments.open(disk, supply(disk), SEGMENT);
         compact(log);
         SlotReader reader = new SlotReader(List.of(BasicFormat.INSTANCE));
-        assertThat(reader.read(log.find(1, count - 1, Urgency.ANY, 1, Integer.MAX_VALUE)).messages())
+        assertThat(reader.read(log.find(1, count - 1, Urgency.ANY, 1, Integer.MAX_VALUE))
+                        .messages())
                 .hasSize(1);
     }
 

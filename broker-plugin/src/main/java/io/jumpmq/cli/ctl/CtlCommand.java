@@ -2,10 +2,10 @@ package io.jumpmq.cli.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.Console;
-import io.jumpmq.text.Suggestion;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.text.Suggestion;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;

@@ -57,7 +57,9 @@ public final class Connect {
     }
 
     ManagementClient client(Map<String, String> environment, Path home) {
-        Map<String, String> file = read(home.resolve(FILE));
+        // Java's home directory comes from the user database; the shell's "~" is $HOME.
+        Path ofShell = Path.of(environment.getOrDefault("HOME", home.toString()), FILE);
+        Map<String, String> file = read(Files.isRegularFile(ofShell) ? ofShell : home.resolve(FILE));
         URI where = uri(first(uri, environment.get("JUMPMQ_URI"), file.get("uri"), "http://localhost:15672"));
         String[] user = where.getRawUserInfo() == null
                 ? new String[0]

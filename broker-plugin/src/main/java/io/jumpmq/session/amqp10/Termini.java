@@ -40,7 +40,12 @@ final class Termini {
             UnsignedLong.valueOf(0x0000_468c_0000_0003L),
             Symbol.valueOf("apache.org:selector-filter:string"),
             UnsignedLong.valueOf(0x0000_468c_0000_0004L),
- Symbol.valueOf("amqp:sql-filter"), UnsignedLong.valueOf(0x120), Symbol.valueOf("amqp:properties-filter"), UnsignedLong.valueOf(0x173), Symbol.valueOf("amqp:application-properties-filter"), UnsignedLong.valueOf(0x174));
+            Symbol.valueOf("amqp:sql-filter"),
+            UnsignedLong.valueOf(0x120),
+            Symbol.valueOf("amqp:properties-filter"),
+            UnsignedLong.valueOf(0x173),
+            Symbol.valueOf("amqp:application-properties-filter"),
+            UnsignedLong.valueOf(0x174));
 
     private Termini() {}
 
@@ -65,8 +70,9 @@ final class Termini {
         }
         Map<?, ?> filters = asked.getFilter();
         if (filters != null && filters.values().stream().anyMatch(Termini::selectsMessages)) {
-            throw unsupported("message selectors, filters and no-local are not supported: the link would consume every message."
-                    + " Route the wanted messages to a queue of their own, for example with a headers exchange");
+            throw unsupported(
+                    "message selectors, filters and no-local are not supported: the link would consume every message."
+                            + " Route the wanted messages to a queue of their own, for example with a headers exchange");
         }
     }
 

@@ -69,7 +69,9 @@ class ConnectTest {
         Path home = Files.writeString(directory.resolve(".jumpmqrc"), "uri = " + uri(broker) + "\ncacert = " + file);
         Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rw-------"));
         assertThat(whoami(Map.of())).isEqualTo("guest");
-        Files.delete(home);
+        Path shellHome = Files.createDirectory(directory.resolve("shell-home"));
+        Files.move(home, shellHome.resolve(".jumpmqrc"));
+        assertThat(whoami(Map.of("HOME", shellHome.toString()))).isEqualTo("guest");
     }
 
     @Test

@@ -1,11 +1,11 @@
 package io.jumpmq.session.amqp10;
 
-import io.jumpmq.value.FieldTable;
-import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.simulation.SimulatedNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.metrics.DropReason;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.value.FieldTable;
 import java.lang.reflect.Field;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +68,14 @@ class UnsignedFieldsTest {
     @Test
     void aMessageThatWasTooLargeToSendDoesNotCountTowardsTheDeliveryLimit() {
         FieldTable arguments = FieldTable.of(Map.of("x-queue-type", "quorum", "x-delivery-limit", 0));
-        talk.administer(new Command.DeclareQueue(SimulatedNode.VHOST, "limited", true, false, false, arguments, talk.node.broker().operator()));
+        talk.administer(new Command.DeclareQueue(
+                SimulatedNode.VHOST,
+                "limited",
+                true,
+                false,
+                false,
+                arguments,
+                talk.node.broker().operator()));
         talk.say(FrameClient.publisher(1, "/queues/limited"));
         talk.publish(1, Conversation.message("x".repeat(1_000)));
         talk.publish(1, Conversation.message("behind it"));
@@ -76,8 +83,10 @@ class UnsignedFieldsTest {
         attach.setMaxMessageSize(UnsignedLong.valueOf(500));
         talk.say(attach);
         talk.grant(0, 10);
-        Conversation.expect(talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "stays in its queue");
-        assertThat(talk.node.vhost().requireQueue("limited").port().figures().ready()).isEqualTo(2);
+        Conversation.expect(
+                talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "stays in its queue");
+        assertThat(talk.node.vhost().requireQueue("limited").port().figures().ready())
+                .isEqualTo(2);
     }
 
     @Test
