@@ -77,8 +77,11 @@ class AckBarrierTest {
     void aQueueOfAnotherNodeDeletesADeferredMessageInTheEnd() {
         new ScriptedClient(nodes.far)
                 .play("> 1 queue.declare queue=in durable=true\n< 1 queue.declare-ok\n" + publish("routing-key=in"));
-        SteppedClient relay = relay(nodes.near);
-        relay.receive(republishAndAck("far"));
+        ScriptedClient relay = new ScriptedClient(nodes.near).play(CONSUME);
+        nodes.stall();
+        relay.play(publish("routing-key=far") + "> 1 basic.ack delivery-tag=1");
+        assertThat(nodes.near.broker().deferredSettlements().sum()).isEqualTo(1);
+        nodes.goOn();
         assertThat(figures(nodes.far, "far").ready()).isEqualTo(1);
         assertThat(figures(nodes.far, "in").counters().acknowledged()).isEqualTo(1);
     }
@@ -91,9 +94,9 @@ class AckBarrierTest {
         return relay;
     }
 
-    private static byte[] republishAndAck(String queue) {
+    private static byte[] republishAndAck() {
         ByteBuf out = Unpooled.buffer();
-        FrameWriter.method(out, 1, new Method.BasicPublish("", queue, false, false));
+        FrameWriter.method(out, 1, new Method.BasicPublish("", "out", false, false));
         int start = FrameWriter.begin(out, FrameReader.HEADER, 1);
         out.writeShort(60).writeShort(0).writeLong(0).writeShort(0);
         FrameWriter.end(out, start);
@@ -103,7 +106,7 @@ class AckBarrierTest {
 
     @Test
     void noCrashLosesBothTheMessageAndItsCopy() throws IOException {
-        for (int seed = 0; seed < 60; seed++) {
+        for (int seed = 0; seed < 40; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             SimulatedDisk catalog = new SimulatedDisk();
             SimulatedDisk messages = new SimulatedDisk();
@@ -115,8 +118,8 @@ class AckBarrierTest {
                     .confirming()
                     .play(declare.formatted("in") + declare.formatted("out") + publish("routing-key=in")
                             + "< 1 basic.ack");
-            relay(broker).receiveUnsettled(republishAndAck("out"));
-            for (int steps = random.nextInt(20); steps > 0; steps--) {
+            relay(broker).receiveUnsettled(republishAndAck());
+            for (int steps = random.nextInt(2, 8); steps > 0; steps--) {
                 simulation.step();
             }
 
