@@ -99,7 +99,7 @@ final class RingReachability {
         return states.contains(RUNNING) ? DEGRADED : DOWN;
     }
 
-    /** The queues that an exchange is bound to, directly or through other exchanges. */
+    /** The queues that an exchange is bound to, directly or through other exchanges, alternate ones included. */
     private Set<QueueRecord> queuesBehind(ExchangeRecord exchange) {
         VirtualHost vhost = node.broker().catalog().vhost(exchange.vhost());
         if (vhost == null) {
@@ -113,7 +113,13 @@ final class RingReachability {
         Set<String> visited = new HashSet<>(Set.of(exchange.name()));
         Deque<String> pending = new ArrayDeque<>(visited);
         while (!pending.isEmpty()) {
-            for (Change.BindingAdded binding : bySource.getOrDefault(pending.remove(), List.of())) {
+            String source = pending.remove();
+            ExchangeRecord passed = vhost.exchange(source);
+            String alternate = passed == null ? null : passed.alternate();
+            if (alternate != null && visited.add(alternate)) {
+                pending.add(alternate);
+            }
+            for (Change.BindingAdded binding : bySource.getOrDefault(source, List.of())) {
                 if (binding.kind() == DestinationKind.QUEUE) {
                     QueueRecord queue = vhost.queue(binding.destination());
                     if (queue != null) {

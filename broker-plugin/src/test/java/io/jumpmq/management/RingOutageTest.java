@@ -235,6 +235,9 @@ class RingOutageTest {
             assertThat(column(get(0, "rings/%2F/outer"), "state")).containsExactly("running", "down", "degraded");
             assertThat(downRatio("outer")).isEqualTo(0.25);
             assertThat(run("ring show outer").out()).contains("some queues are down behind exchange orders");
+            channel.exchangeDeclare("fallback", "direct", false, false, Map.of("alternate-exchange", "to-q3"));
+            channel.exchangeBind("fallback", "outer", "1");
+            assertThat(column(get(0, "rings/%2F/outer"), "state")).endsWith("down");
         }
     }
 }
