@@ -496,6 +496,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         CompletableFuture<Long> seen = new CompletableFuture<>();
         home.submit(runNow, () -> {
             log.stop();
+            long messages = (long) core.ready() + core.unacknowledged() + core.dead();
+            broker.drops()
+                    .count(DropReason.SHUTDOWN, queue, messages - (queue.isRecoverable() ? core.persistent() : 0));
             seen.complete(core.noteSeen());
         });
         return seen;

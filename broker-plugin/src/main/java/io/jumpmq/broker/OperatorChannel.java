@@ -124,7 +124,7 @@ public final class OperatorChannel {
         if (vhost.isTraced()) {
             firehose(vhost, user).published(message, Publisher.names(queues));
         }
-        if (!publisher.count(counters, exchange, queues, false)) {
+        if (!publisher.count(counters, exchange, queues, false, false)) {
             return false;
         }
         publisher.send(message, queues, 0, 0, settlement);

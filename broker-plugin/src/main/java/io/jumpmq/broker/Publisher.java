@@ -90,12 +90,21 @@ public final class Publisher {
         return queues;
     }
 
-    /** Counts where a message goes. Returns whether there is anywhere. */
-    public boolean count(ChannelCounters counters, ExchangeRecord exchange, QueuePort[] queues, boolean mandatory) {
+    /**
+     * Counts where a message goes. Returns whether there is anywhere.
+     *
+     * @param isNacked whether the publisher gets a refusal if there is not, so that it is no drop
+     */
+    public boolean count(
+            ChannelCounters counters,
+            ExchangeRecord exchange,
+            QueuePort[] queues,
+            boolean mandatory,
+            boolean isNacked) {
         exchange.counters().routed(queues.length);
         if (queues.length == 0) {
             counters.unroutable(mandatory);
-            drops.count(DropReason.UNROUTABLE, exchange, mandatory ? 0 : 1);
+            drops.count(DropReason.UNROUTABLE, exchange, mandatory || isNacked ? 0 : 1);
             return false;
         }
         counters.routed();

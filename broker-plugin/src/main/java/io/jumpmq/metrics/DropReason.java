@@ -11,6 +11,7 @@ public enum DropReason {
     DELIVERY_LIMIT(false, "the delivery limit was reached and the queue has no dead-letter exchange"),
     PURGED(false, "the queue was purged"),
     QUEUE_DELETED(false, "the queue was deleted"),
+    SHUTDOWN(false, "the node stopped, and the message or its queue was transient"),
     UNREACHABLE(true, "the queue's node was unreachable and the publisher did not use confirms"),
     LINK_LOST(true, "the link to the queue's node broke with unconfirmed messages in flight; some may have arrived"),
     DEAD_LETTER_UNROUTABLE(true, "the dead-letter exchange is missing, has no matching binding, or forms a cycle"),

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An acknowledgement or rejection that follows a publish in flight is {@linkplain Settlement#DEFER deferred}: the consumer gets its
  * next message at once, and the queue deletes the old one when those publishes have been answered. If the link to their node broke
- * instead, the message is requeued. A connection that has never consumed from a durable queue pays nothing.
+ * instead, the message is requeued. Only a publish that is made while the connection holds a delivery from a durable queue can be
+ * such a copy; other publishes pay nothing.
  *
  * <p>Belongs to the connection's loop, and finishes its work after the connection has closed.
  */
@@ -36,7 +37,9 @@ public final class AckBarrier implements Publisher.Watcher {
     /** Oldest first; the first always has a publish in flight. */
     private final ArrayDeque<Batch> batches = new ArrayDeque<>(0);
 
-    private boolean isConsuming;
+    /** Deliveries from durable queues that the client has not settled. */
+    private int held;
+
     private int deferred;
 
     /** Consecutive publishes, and the settlements that came after them and before the next publish. */
@@ -60,14 +63,19 @@ public final class AckBarrier implements Publisher.Watcher {
         this.waitingOnNode = waitingOnNode;
     }
 
-    /** The connection consumes or fetches from a queue with manual acknowledgement. */
-    public void consumes(QueueRecord queue) {
-        isConsuming |= queue.durable();
+    /** The client gets a delivery that it has to settle. {@link #defers} or {@link #forget} follows. */
+    public void delivered(QueueRecord queue) {
+        held += queue.durable() ? 1 : 0;
+    }
+
+    /** A delivery returns to its queue without a settlement by the client. */
+    public void forget(QueueRecord queue) {
+        held -= queue.durable() ? 1 : 0;
     }
 
     @Override
     public Publication.@Nullable Settlement watch() {
-        if (!isConsuming) {
+        if (held == 0) {
             return null;
         }
         if (batches.isEmpty() || !batches.getLast().waiting.isEmpty()) {
@@ -80,6 +88,7 @@ public final class AckBarrier implements Publisher.Watcher {
 
     /** Takes over a settlement that has to wait. Returns false if the caller is to send it to the queue now. */
     public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery) {
+        forget(record);
         if (batches.isEmpty() || !record.durable() || !how.isFinal()) {
             return false;
         }

@@ -119,9 +119,6 @@ final class ChannelConsuming {
                 consumerPrefetch,
                 prefetch.isLimited(),
                 ConsumerPriority.of(consume.arguments(), queue));
-        if (!consume.noAck()) {
-            connection.ackBarrier().consumes(queue);
-        }
         Method answer = consume.nowait() ? null : new Method.BasicConsumeOk(tag);
         Receiver<ConsumeOutcome> outcomes =
                 connection.awaiting(channel.number(), outcome -> onOutcome(tag, queue, outcome, answer));
@@ -395,6 +392,7 @@ final class ChannelConsuming {
                 .forEach(consumer -> leaving.computeIfAbsent(consumer.queue(), unused -> new ArrayList<>())
                         .add(consumer.number()));
         settling.takeAll((tag, unacked) -> {
+            connection.ackBarrier().forget(unacked.queue());
             if (!unacked.isTakenBack()) {
                 unsettled
                         .computeIfAbsent(unacked.port(), unused -> new ArrayList<>())

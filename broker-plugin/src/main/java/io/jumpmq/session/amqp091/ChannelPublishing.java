@@ -237,7 +237,10 @@ final class ChannelPublishing {
 
     /** Counts a message, and sees to one that goes to no queue. */
     private boolean isRoutable(ExchangeRecord exchange, Message message, boolean mandatory, QueuePort[] queues) {
-        if (publisher.count(counters, exchange, queues, mandatory)) {
+        boolean isNacked = queues.length == 0
+                && channel.mode() != ChannelMode.Plain.PLAIN
+                && unroutable(mandatory) != PublishOutcome.ACCEPTED;
+        if (publisher.count(counters, exchange, queues, mandatory, isNacked)) {
             return true;
         }
         if (mandatory) {

@@ -63,6 +63,7 @@ final class ChannelSettling {
     /** Keeps a delivery until it is acknowledged, by the tag that it gets. */
     long hold(Unacked.Source source, Delivery delivery) {
         long now = loop.nowMillis();
+        connection.ackBarrier().delivered(source.queueRecord());
         timeouts.delivered(source.queueRecord(), now);
         return unacked.add(new Unacked(source, delivery.keptFor(source.queue()), now));
     }
@@ -91,9 +92,6 @@ final class ChannelSettling {
                 .vhost()
                 .requireQueue(name)
                 .requireAccess(connection.context().id());
-        if (!get.noAck()) {
-            connection.ackBarrier().consumes(queue);
-        }
         Unacked.Source source = new Unacked.Fetching(queue, queue.port().home());
         source.queue().get(loop, get.noAck(), connection.awaiting(channel.number(), reply -> {
             connection.during(Method.BasicGet.ID);
@@ -158,6 +156,7 @@ final class ChannelSettling {
     /** Settles one of those that are settled together; {@link #settled} has to follow. */
     void settleNow(long tag, Unacked held, Settlement how) {
         if (held.isTakenBack()) {
+            connection.ackBarrier().forget(held.queue());
             return;
         }
         QueuePort queue = held.port();

@@ -125,9 +125,6 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         boolean noAck = presettled && !maxMessageSize.isLimited();
         this.terms = new Subscription(link.getName(), noAck, false, 0, true, priority(link));
         this.subscribed = session.connection().awaited(() -> {});
-        if (!terms.noAck()) {
-            session.connection().ackBarrier().consumes(record);
-        }
         this.number = queue.subscribe(loop, terms, this);
         this.credit = new LinkCredit(link, (count, drain) -> queue.credit(loop, this.number, count, drain));
     }
@@ -210,7 +207,9 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             }
             about.disposition(said);
             about.settle();
-            settle(unsettled, meaning(said));
+            if (!closed) { // Closing has returned it to its queue.
+                settle(unsettled, meaning(said));
+            }
         }
     }
 
@@ -362,6 +361,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 queue.settle(loop, Settlement.ACK, delivery);
             }
         } else {
+            session.connection().ackBarrier().delivered(record);
             out.setContext(new Unsettled(
                     delivery.keptFor(queue),
                     loop.nowMillis(),
@@ -424,6 +424,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         List<Delivery> unsettled = new ArrayList<>();
         for (var delivery = link.head(); delivery != null; delivery = delivery.next()) {
             if (delivery.getContext() instanceof Unsettled ours) {
+                session.connection().ackBarrier().forget(record);
                 unsettled.add(ours.delivery);
             }
         }

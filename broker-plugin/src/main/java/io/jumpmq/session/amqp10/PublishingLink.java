@@ -257,7 +257,7 @@ final class PublishingLink implements LinkMachine {
         }
         if (queues.length == 0 && ReplyAddresses.isReply(where.exchange, message)) {
             reply(delivery, where.exchange, message);
-        } else if (!publisher.count(counters, where.exchange, queues, !settled)) {
+        } else if (!publisher.count(counters, where.exchange, queues, !settled, false)) {
             settle(delivery, Released.getInstance());
             requireQueue();
         } else if (settled) {

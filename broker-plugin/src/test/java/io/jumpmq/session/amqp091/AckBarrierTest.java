@@ -58,6 +58,17 @@ class AckBarrierTest {
     }
 
     @Test
+    void aPublishFromBeforeTheDeliveryDelaysNothing() {
+        ScriptedClient client = new ScriptedClient(nodes.near)
+                .play("> 1 queue.declare queue=in durable=true\n< 1 queue.declare-ok\n"
+                        + publish("routing-key=in").repeat(2));
+        String getAndAck = "> 1 basic.get queue=in\n" + content("basic.get-ok") + "> 1 basic.ack multiple=true\n";
+        nodes.stall();
+        client.play(getAndAck + publish("routing-key=far") + getAndAck);
+        assertThat(figures(nodes.near, "in").counters().acknowledged()).isEqualTo(2);
+    }
+
+    @Test
     void theAcknowledgementOutlastsItsConnection() {
         relayWithStalledLink("basic.ack").play("> hang-up");
         nodes.goOn();

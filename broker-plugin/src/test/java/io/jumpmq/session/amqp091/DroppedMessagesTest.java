@@ -100,6 +100,18 @@ class DroppedMessagesTest {
     }
 
     @Test
+    void transientMessagesAreCountedAtAShutdown() {
+        client.play(declare("q", "")
+                + TO_Q
+                + publish("routing-key=near")
+                + declare("kept", "x-queue-type: \"quorum\"")
+                + publish("routing-key=kept"));
+        assertThat(nodes.near.broker().noteSeen()).hasSize(3);
+        nodes.near.settle();
+        assertDropped(Map.of(DropReason.SHUTDOWN, 2L));
+    }
+
+    @Test
     void aMessageForAQueueThatItsNodeHasDeletedIsCounted() {
         nodes.delete("far", nodes.far);
         client.play(publish("routing-key=far"));

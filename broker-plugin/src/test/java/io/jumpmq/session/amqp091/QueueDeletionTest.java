@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.queue.DeleteRequest;
+import io.jumpmq.metrics.DropReason;
 import io.jumpmq.metrics.NodeCounters;
 import java.time.Duration;
 import java.util.List;
@@ -197,6 +198,7 @@ class QueueDeletionTest {
         other.play(publish("routing-key=unknown") + "< 1 basic.ack delivery-tag=1");
         log.isCutOff = true;
         other.play(publish("routing-key=unknown") + "< 1 basic.nack delivery-tag=2");
+        assertThat(broker.broker().drops().total(DropReason.UNROUTABLE)).isEqualTo(1);
         other.play(publish("routing-key=unknown mandatory=true") + content("basic.return")
                 + "< 1 basic.ack delivery-tag=3");
     }
