@@ -63,7 +63,7 @@ groups:
           description: "Consumers go on. Add consumers, memory or disk; 'jumpmq ctl status' tells which is short."
       - alert: JumpMqMessagesDropped
         # The reasons left out follow from rules and actions that users have chosen.
-        expr: increase(jumpmq_messages_dropped_total{reason!~"unroutable|expired|maxlen|rejected|delivery_limit|purged|queue_deleted"}[5m]) > 0
+        expr: increase(jumpmq_messages_dropped_total{reason!~"unroutable|expired|maxlen|rejected|delivery_limit|purged|queue_deleted|shutdown"}[5m]) > 0
         labels:
           severity: warning
         annotations:
