@@ -32,7 +32,7 @@
     <warnings>-Werror</warnings>
     <error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.*</error-prone>
     <main.checks>${error-prone} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.jumpmq</main.checks>
-    <test.checks>${error-prone} -Xep:NullAway:OFF</test.checks>
+    <test.checks>-proc:none</test.checks>
 
     <!-- JUnit tag expressions. The profiles at the end of this file choose other tests. -->
     <included.tests />
@@ -500,7 +500,6 @@
       <id>quick</id>
       <properties>
         <main.checks>-proc:none</main.checks>
-        <test.checks>-proc:none</test.checks>
         <spotless.check.skip>true</spotless.check.skip>
         <japicmp.skip>true</japicmp.skip>
         <skipITs>true</skipITs>
@@ -514,6 +513,13 @@
         -->
         <directory>${project.basedir}/target/quick/target</directory>
       </build>
+    </profile>
+    <profile>
+      <!-- mvn verify -Plint-tests: Error Prone on the tests too, which takes over a minute. CI builds with it. -->
+      <id>lint-tests</id>
+      <properties>
+        <test.checks>${error-prone} -Xep:NullAway:OFF</test.checks>
+      </properties>
     </profile>
     <profile>
       <!-- A class that -Dtest names runs with its slow tests. -->

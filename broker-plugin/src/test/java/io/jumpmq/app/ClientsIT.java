@@ -25,6 +25,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.amqp.core.Binding;
@@ -48,6 +49,7 @@ import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerConta
  * Other people's clients, unmodified, against the built jar. One that is not installed is skipped, unless {@code
  * -Dclients.required=true}: then it fails.
  */
+@Tag("slow")
 class ClientsIT {
     private static final long PATIENCE_SECONDS = 600;
     private static final Path PROGRAMS =

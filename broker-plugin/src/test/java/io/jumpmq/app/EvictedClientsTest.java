@@ -22,10 +22,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.qpid.jms.JmsConnectionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What real clients of both protocols see when their node is cut off for longer than {@code cluster.exclusive_queue_timeout}. */
+@Tag("slow")
 class EvictedClientsTest {
 
     private final List<JumpMq> nodes = new ArrayList<>();

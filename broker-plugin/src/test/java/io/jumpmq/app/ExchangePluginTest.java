@@ -36,10 +36,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker with plugins, as a client sees it: the example of docs/plugins.md, dropped in, taken away and put back. */
+@Tag("slow")
 class ExchangePluginTest {
     private static final int KEYS = 60;
     private static final ObjectMapper MAPPER = new ObjectMapper();

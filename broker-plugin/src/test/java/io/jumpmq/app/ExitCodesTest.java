@@ -21,10 +21,12 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every command, and every verb of ctl, exits with the codes that its help tells. */
+@Tag("slow")
 class ExitCodesTest {
     private static final String NOWHERE = "http://127.0.0.1:1";
     private static final String NOWHERE_AMQP = "amqp://127.0.0.1:1";

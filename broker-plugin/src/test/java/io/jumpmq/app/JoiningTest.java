@@ -23,10 +23,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Joining costs a node nothing that it was not told to give up. */
+@Tag("slow")
 class JoiningTest {
     private static final String LISTED = "cluster_formation.classic_config.nodes.";
     private static final String THREE_VOTERS = "(?s)((leader|follower) +up.*){3}";

@@ -20,10 +20,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a served node's settings are and what it has logged can be read, by administrators, without secrets. */
+@Tag("slow")
 class NodeSettingsTest {
     private static final String SECRET = "s3cr3t-of-anna";
     private static final Pattern ADDRESS = Pattern.compile("management on (http://127\\.0\\.0\\.1:\\d+)");

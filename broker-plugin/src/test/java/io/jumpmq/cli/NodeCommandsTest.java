@@ -31,10 +31,12 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code jumpmq ctl …} does with a node as a whole. */
+@Tag("slow")
 class NodeCommandsTest {
     @TempDir
     Path folder;

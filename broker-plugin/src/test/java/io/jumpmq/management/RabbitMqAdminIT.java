@@ -17,6 +17,7 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * this is skipped, unless {@code -Dclients.required=true}: then it fails. With {@code -Dmanagement.uri} the same goes to a
  * real RabbitMQ. {@code -Drabbitmq.home} names an installation other than Debian's.
  */
+@Tag("slow")
 class RabbitMqAdminIT {
 
     private static final Path INSTALLED = Path.of(System.getProperty("rabbitmq.home", "/usr/lib/rabbitmq/lib"));

@@ -15,11 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What each RabbitMQ from 3.8 on exports makes a new broker, as it is, and all of it counts, also after a restart. */
+@Tag("slow")
 class RabbitMqExportsTest {
     @TempDir
     Path folder = Path.of("");

@@ -15,10 +15,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The history of a ring outlives the process, tells whose each change was, and leads back to what the ring was. */
+@Tag("slow")
 class RingHistoryTest {
     private static final int MAX_ENTRIES = 100;
 

@@ -15,10 +15,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The largest ring that there may be: it works, nothing makes it larger, whichever way it comes, and it starts again. */
+@Tag("slow")
 class RingLimitTest {
     private static final int FULL = Ring.MAX_BUCKETS / Ring.MAX_WEIGHT;
     private static final int REST = Ring.MAX_BUCKETS - FULL * Ring.MAX_WEIGHT;

@@ -25,9 +25,11 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.apache.qpid.proton.Proton;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Messages that nobody has thought of, from seeds: none is lost on its way, and none is a surprise. */
+@Tag("slow")
 class MessageFuzzTest {
     private static final byte[] KEY = "key".getBytes(UTF_8);
     private static final int LETTERS = 26;
