@@ -6,6 +6,9 @@ import java.util.List;
 
 /** A directory of files: a real one, or a test's that loses what was not flushed. */
 interface Disk {
+    /** Suffix of a damaged file that is kept beside its replacement. */
+    String DAMAGED_SUFFIX = ".damaged";
+
     /** The names of the files there are. */
     List<String> list() throws IOException;
 

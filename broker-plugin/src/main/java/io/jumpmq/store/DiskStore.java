@@ -139,7 +139,8 @@ public final class DiskStore implements MessageStore {
         this.flusher = new StoreFlusher(
                 claim, segments, journal, settings.flushEvery(), queues, unflushedBytes, failure, stopped::countDown);
         DeferredMessages deferred = new DeferredMessages();
-        MessageLoader loader = new MessageLoader(reader, settings.onDamage(), counters, this::setAside);
+        MessageLoader loader =
+                new MessageLoader(reader, settings.onDamage() == StoreSettings.OnDamage.STOP, counters, this::setAside);
         this.writer = new StoreWriter(
                 segments,
                 journal,

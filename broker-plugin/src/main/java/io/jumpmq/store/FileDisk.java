@@ -141,7 +141,7 @@ final class FileDisk implements Disk {
         }
         try {
             if (Files.isDirectory(file)) {
-                Files.move(file, free(name + StoreRepair.KEPT)); // It is none of the store's, and in its way.
+                Files.move(file, free(name + DAMAGED_SUFFIX)); // It is none of the store's, and in its way.
             }
             Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
             Directories.flush(directory);

@@ -10,23 +10,23 @@ import java.util.function.BiConsumer;
 /** Reads messages back for their queues. For the reading thread. */
 final class MessageLoader {
     private final SlotReader reader;
-    private final StoreSettings.OnDamage rule;
+    private final boolean stopsAtDamage;
     private final StoreCounters counters;
     private final BiConsumer<QueueLog, List<Slot>> onDamage;
 
     /**
      * Reads nothing yet.
      *
-     * @param rule what a queue does with a message that cannot be read
+     * @param stopsAtDamage whether a queue stops at an unreadable message instead of skipping it
      * @param onDamage told of messages that cannot be read, and that nobody knew of
      */
     MessageLoader(
             SlotReader reader,
-            StoreSettings.OnDamage rule,
+            boolean stopsAtDamage,
             StoreCounters counters,
             BiConsumer<QueueLog, List<Slot>> onDamage) {
         this.reader = reader;
-        this.rule = rule;
+        this.stopsAtDamage = stopsAtDamage;
         this.counters = counters;
         this.onDamage = onDamage;
     }
@@ -42,7 +42,7 @@ final class MessageLoader {
         if (!news.isEmpty()) {
             onDamage.accept(log, news);
         }
-        long stopsAt = rule == StoreSettings.OnDamage.STOP ? firstAlive(read.damaged()) : Long.MAX_VALUE;
+        long stopsAt = stopsAtDamage ? firstAlive(read.damaged()) : Long.MAX_VALUE;
         return new Loaded(
                 ticket,
                 read.messages().stream()

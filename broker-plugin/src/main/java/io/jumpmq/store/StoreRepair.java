@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * begun again.
  */
 final class StoreRepair {
-    static final String KEPT = ".damaged";
-
     /** The next start makes a journal anew. */
     private static final long JOURNAL_STEP = 4096;
 
@@ -164,7 +162,7 @@ final class StoreRepair {
                         .toList(),
                 Incarnation.ofNewNode()));
         for (String name : disks.consensus().list()) {
-            if (!name.contains(KEPT)) {
+            if (!name.contains(Disk.DAMAGED_SUFFIX)) {
                 keep(disks.consensus(), name);
                 disks.consensus().delete(name);
             }
@@ -259,12 +257,12 @@ final class StoreRepair {
     private static void keep(Disk disk, String name) throws IOException {
         ByteBuffer content = content(disk, name);
         List<String> files = disk.list();
-        String kept = name + KEPT;
+        String kept = name + Disk.DAMAGED_SUFFIX;
         for (int copy = 2; files.contains(kept); copy++) {
             if (content(disk, kept).equals(content)) {
                 return;
             }
-            kept = name + KEPT + "." + copy;
+            kept = name + Disk.DAMAGED_SUFFIX + "." + copy;
         }
         disk.replace(kept, content);
     }
