@@ -9,6 +9,8 @@ import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.session.Connections;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -81,6 +83,16 @@ public record Node(
     /** The queues of a virtual host that run here: each node tells of its own. */
     List<QueueRecord> queues(VirtualHost vhost) {
         return vhost.queues().stream().filter(broker::runs).toList();
+    }
+
+    /** Free bytes on the data directory's disk; -1: unknown. */
+    long diskFree() {
+        try {
+            return Files.getFileStore(dataDirectory == null ? Path.of("") : dataDirectory)
+                    .getUsableSpace();
+        } catch (IOException e) {
+            return -1;
+        }
     }
 
     /** Since it started. */

@@ -34,7 +34,7 @@ final class NodeFigures {
             process.openFiles(),
             node.connections().all().size(),
             ManagementFactory.getThreadMXBean().getThreadCount(),
-            OverviewResources.diskFree(node)
+            node.diskFree()
         };
     }
 

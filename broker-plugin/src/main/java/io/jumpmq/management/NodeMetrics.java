@@ -72,7 +72,7 @@ final class NodeMetrics {
                 "resident_memory_limit_bytes",
                 "Publishers wait when messages take more: mem_limit of the HTTP API",
                 node.memory().limitBytes());
-        families.gauge("disk_space_available_bytes", "Free where the data are", OverviewResources.diskFree(node));
+        families.gauge("disk_space_available_bytes", "Free where the data are", node.diskFree());
         families.gauge(
                 "disk_space_available_limit_bytes",
                 "Publishers wait when less is free",

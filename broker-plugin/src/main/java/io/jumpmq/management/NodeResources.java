@@ -56,7 +56,7 @@ final class NodeResources {
 
     /** What an alarm looks at, in bytes: how much is taken of the memory, or free on the disk. */
     static long value(Node node, Congestion alarm) {
-        return alarm == Congestion.MEMORY ? node.memory().heldBytes() : OverviewResources.diskFree(node);
+        return alarm == Congestion.MEMORY ? node.memory().heldBytes() : node.diskFree();
     }
 
     /** Where it begins, in bytes. */

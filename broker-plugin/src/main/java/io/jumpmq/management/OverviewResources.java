@@ -6,9 +6,6 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.plugin.ExchangeType;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -339,17 +336,6 @@ final class OverviewResources {
                         runtime.maxMemory()));
         map.put("strategy", MEMORY_STRATEGY);
         return map;
-    }
-
-    /** Free bytes where the data are; -1 when nobody can tell. */
-    static long diskFree(Node node) {
-        Path directory = node.dataDirectory();
-        try {
-            return Files.getFileStore(directory == null ? Path.of("") : directory)
-                    .getUsableSpace();
-        } catch (IOException e) {
-            return -1;
-        }
     }
 
     private List<Map<String, Object>> loginAttempts() {
