@@ -71,7 +71,18 @@ public final class ClusterNode implements Cluster {
             Links links,
             Questions questions,
             CatalogRecorder recorder,
-            Random random) {}
+            Random random) {
+        /** With requests between nodes on the catalog's loop. */
+        public Wiring(
+                Member self,
+                Incarnation incarnation,
+                Loop catalogLoop,
+                Links links,
+                CatalogRecorder recorder,
+                Random random) {
+            this(self, incarnation, catalogLoop, links, new Questions(links, catalogLoop), recorder, random);
+        }
+    }
 
     private final Wiring wiring;
     private final int commitsPerSnapshot;
@@ -139,6 +150,11 @@ public final class ClusterNode implements Cluster {
     /** The order in which the catalog changes: for the broker. */
     public CatalogLog log() {
         return log;
+    }
+
+    /** The cluster as operators see and change it. */
+    public Cluster admin() {
+        return this;
     }
 
     // How it begins. On the catalog's loop, when the broker has its catalog back.
