@@ -82,7 +82,8 @@ public final class JumpMqCommand {
         }
     }
 
-    private static CommandLine commandLine(Console console, List<?> more) {
+    /** The tree of all commands. */
+    public static CommandLine commandLine(Console console, List<?> more) {
         CommandLine commandLine = new CommandLine(new JumpMqCommand())
                 .addSubcommand(new CommandLine.HelpCommand())
                 .addSubcommand(RingCommands.commandLine(console))

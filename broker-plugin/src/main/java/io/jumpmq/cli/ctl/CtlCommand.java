@@ -9,6 +9,7 @@ import io.jumpmq.text.Suggestion;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -147,6 +148,11 @@ public final class CtlCommand implements Callable<Integer> {
         public Iterator<String> iterator() {
             return Verbs.ALL.keySet().iterator();
         }
+    }
+
+    /** The usage of each supported verb, in alphabetical order, with a sentence that describes it. */
+    public static Map<String, String> verbs() {
+        return Verbs.summaries();
     }
 
     /** The command on this console. */

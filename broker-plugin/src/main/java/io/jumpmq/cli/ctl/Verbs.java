@@ -1,12 +1,17 @@
 package io.jumpmq.cli.ctl;
 
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.ResourceBundle;
 import java.util.TreeMap;
 
 /** All verbs, by name. */
 final class Verbs {
     private static final int ANY_NUMBER = 64;
+    private static final List<String> UNSUPPORTED = List.of(
+            "stop", "reset", "force_reset", "eval", "shutdown", "sync_queue", "set_parameter", "clear_parameter");
 
     static final Map<String, Verb> ALL = all();
 
@@ -30,8 +35,7 @@ final class Verbs {
         CheckVerbs.addTo(all);
         ClusterVerbs.addTo(all);
         all.put("list_parameters", Listings.PARAMETERS.verb("list_parameters", 0));
-        for (String verb : List.of(
-                "stop", "reset", "force_reset", "eval", "shutdown", "sync_queue", "set_parameter", "clear_parameter")) {
+        for (String verb : UNSUPPORTED) {
             all.put(verb, new Verb(verb, 0, ANY_NUMBER, (ctl, args) -> {
                 throw new CtlException(
                         CtlException.SOFTWARE, "Error:\n'" + verb + "' has no meaning for JumpMQ" + instead(verb));
@@ -47,13 +51,21 @@ final class Verbs {
         };
     }
 
-    static String help() {
-        StringBuilder text = new StringBuilder("Usage: jumpmq ctl [OPTIONS] VERB [ARGUMENTS]\n\n");
+    /** The usage of each supported verb, with its sentence from summaries.properties. */
+    static Map<String, String> summaries() {
+        ResourceBundle sentences = ResourceBundle.getBundle("io.jumpmq.cli.ctl.summaries", Locale.ROOT);
+        Map<String, String> summaries = new LinkedHashMap<>();
         ALL.forEach((name, verb) -> {
-            if (verb.max() != ANY_NUMBER || name.startsWith("list_")) {
-                text.append("  ").append(verb.usage()).append('\n');
+            if (!UNSUPPORTED.contains(name)) {
+                summaries.put(verb.usage(), sentences.getString(name));
             }
         });
-        return text.append("\n'jumpmq ctl --help' tells the options.\n").toString();
+        return summaries;
+    }
+
+    static String help() {
+        StringBuilder text = new StringBuilder("Usage: jumpmq ctl [OPTIONS] VERB [ARGUMENTS]\n\n");
+        summaries().forEach((usage, summary) -> text.append("  " + usage + "\n      " + summary + "\n"));
+        return text.append("\n'jumpmq ctl --help' lists the options.\n").toString();
     }
 }

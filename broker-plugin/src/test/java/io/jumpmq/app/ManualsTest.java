@@ -1,0 +1,81 @@
+package io.jumpmq.app;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The man pages, the completion script and the command reference follow the commands. */
+class ManualsTest {
+    @TempDir
+    static Path directory;
+
+    @BeforeAll
+    static void generate() throws IOException {
+        Manuals.main(new String[] {directory.toString()});
+    }
+
+    private static String generated(String file) throws IOException {
+        return Files.readString(directory.resolve(file));
+    }
+
+    @Test
+    void theReferenceInTheManualIsCurrent() throws IOException {
+        String expected = generated("cli-reference.md");
+        Path current = Files.writeString(Path.of("target", "cli-reference.md"), expected);
+
+        assertThat(Path.of("..", "docs", "cli-reference.md"))
+                .as("docs/cli-reference.md is stale; replace it with broker-plugin/%s", current)
+                .usingCharset(UTF_8)
+                .hasContent(expected);
+    }
+
+    @Test
+    void theReferenceHasNestedCommandsOptionsAndSupportedVerbs() throws IOException {
+        assertThat(generated("cli-reference.md"))
+                .contains("\n### jumpmq ring set\n", "| `--if-epoch ", "| `purge_queue <queue>` | Deletes", "q-%d")
+                .doesNotContain("force_reset", "${", "%%", "%n");
+    }
+
+    @Test
+    void eachTopLevelCommandHasAManPageWithItsSubcommands() throws IOException {
+        assertThat(generated("man/man1/jumpmq.1")).contains("\\fBjumpmq\\-server\\fR(1)");
+        assertThat(generated("man/man1/jumpmq-server.1")).contains("\\-\\-data\\-dir", ".SH EXIT CODES");
+        assertThat(generated("man/man1/jumpmq-ring.1")).contains(".SH JUMPMQ RING SET");
+        assertThat(generated("man/man1/jumpmq-ctl.1")).contains(".SH VERBS", "purge_queue <queue>");
+    }
+
+    @Test
+    void manPagesAreAsciiAndNoTextBecomesARoffRequest() throws IOException {
+        for (String page : directory.resolve("man/man1").toFile().list()) {
+            assertThat(generated("man/man1/" + page).lines())
+                    .as(page)
+                    .allMatch(line -> line.matches("[ -~]+"))
+                    .filteredOn(line -> line.startsWith(".") || line.startsWith("'"))
+                    .allMatch(line -> line.matches("\\.(\\\\\"|TH|nh|ad|SH|SS|TP|PP|IP)( .*)?"));
+        }
+    }
+
+    @Test
+    void compressedPagesHaveTheSameText(@TempDir Path compressed) throws IOException {
+        Manuals.main(new String[] {"--gzip", compressed.toString()});
+
+        try (InputStream in = new GZIPInputStream(Files.newInputStream(compressed.resolve("man/man1/jumpmq.1.gz")))) {
+            assertThat(in).asString(UTF_8).isEqualTo(generated("man/man1/jumpmq.1"));
+        }
+    }
+
+    @Test
+    void completionKnowsCommandsAndVerbs() throws IOException {
+        assertThat(generated("completion/jumpmq"))
+                .doesNotStartWith("#!")
+                .contains("complete -F _complete_jumpmq", "_picocli_jumpmq_ring_set", "purge_queue");
+    }
+}
