@@ -1,0 +1,359 @@
+package io.jumpmq.simulation;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules of docs/queues.md on plain lists. It knows no disk, no memory limit and no threads, because none of them may change what
+ * clients see.
+ */
+final class NaiveQueue {
+    private static final long SUCCESSOR_WAIT_MILLIS = 1_000;
+    private static final int URGENT_PRIORITY = 5;
+    private static final Comparator<Message> OLDEST_FIRST = Comparator.comparingInt(message -> message.id);
+
+    /** Identifiers ascend in the order of publishing. */
+    static final class Message {
+        final int id;
+        final int bytes;
+        final int priority;
+        final boolean persistent;
+        final long ttlMillis;
+        long expiresAtMillis;
+        int failures;
+        boolean delivered;
+
+        /** It survived a crash, so the broker cannot know whether it was delivered. */
+        boolean recovered;
+
+        private boolean requeued;
+        private @Nullable Consumer holder;
+
+        Message(int id, int bytes, int priority, boolean persistent, long ttlMillis) {
+            this.id = id;
+            this.bytes = bytes;
+            this.priority = priority;
+            this.persistent = persistent;
+            this.ttlMillis = ttlMillis;
+        }
+
+        @Override
+        public String toString() {
+            return "m" + id + "/p" + priority + (persistent ? "" : "/transient") + (requeued ? "/requeued" : "");
+        }
+    }
+
+    /** A prefetch of 0 is unlimited. */
+    record Consumer(String tag, int prefetch, boolean noAck, int priority) {}
+
+    record DeadLetter(Message message, String reason) {}
+
+    /** Told of each delivery to a consumer. */
+    interface Deliveries {
+        /** Returns the candidate that received the message. */
+        Consumer deliver(Message message, List<Consumer> candidates);
+    }
+
+    private final Deliveries deliveries;
+    private final List<Message> ready = new ArrayList<>();
+    private final List<Message> unacknowledged = new ArrayList<>();
+    private final List<Consumer> consumers = new ArrayList<>();
+
+    /** At-least-once dead letters that have no route yet. */
+    private final List<DeadLetter> pending = new ArrayList<>();
+
+    /** The content of the queue behind the dead-letter exchange. */
+    private final List<DeadLetter> deadLetters = new ArrayList<>();
+
+    /** Cancelled single active consumers, whose successor waits. */
+    private final List<Cancelled> cancelled = new ArrayList<>();
+
+    private QueueRules rules;
+    private @Nullable Consumer active;
+    private boolean hasDeadLetterRoute = true;
+    private long nowMillis;
+
+    /** How many messages have left a quorum queue's backlog for the first time since the start. */
+    private int turns;
+
+    private record Cancelled(Consumer consumer, long untilMillis) {}
+
+    NaiveQueue(QueueRules rules, Deliveries deliveries) {
+        this.rules = rules;
+        this.deliveries = deliveries;
+    }
+
+    /** Returns whether the message is confirmed. */
+    boolean publish(Message message) {
+        message.expiresAtMillis = nowMillis + Math.min(message.ttlMillis, rules.ttlMillis());
+        List<Message> all = new ArrayList<>(ready);
+        pending.forEach(letter -> all.add(letter.message));
+        all.add(message);
+        if (!rules.dropsHead() && exceedsLimit(all)) {
+            if (rules.overflow().equals("reject-publish-dlx")) {
+                die(message, "maxlen");
+            }
+            return false;
+        }
+        if (ready.isEmpty() && !candidates().isEmpty()) {
+            deliver(message);
+        } else {
+            ready.add(message);
+            proceed();
+        }
+        return true;
+    }
+
+    Optional<Message> get(boolean noAck) {
+        if (ready.isEmpty()) {
+            return Optional.empty();
+        }
+        Message message = take();
+        if (!noAck) {
+            unacknowledged.add(message);
+        }
+        proceed();
+        return Optional.of(message);
+    }
+
+    void acknowledge(List<Message> messages) {
+        messages.forEach(this::release);
+        proceed();
+    }
+
+    void reject(List<Message> messages) {
+        for (Message message : messages.stream().sorted(OLDEST_FIRST).toList()) {
+            release(message);
+            die(message, "rejected");
+            proceed();
+        }
+    }
+
+    void requeue(List<Message> messages) {
+        for (Message message : messages) {
+            release(message);
+            if (++message.failures > rules.deliveryLimit()) {
+                die(message, "delivery_limit");
+            } else {
+                message.requeued = true;
+                ready.add(message);
+            }
+        }
+        proceed();
+    }
+
+    int purge() {
+        int purged = ready.size() + pending.size();
+        ready.clear();
+        pending.clear();
+        return purged;
+    }
+
+    void consume(Consumer consumer) {
+        consumers.add(consumer);
+        proceed();
+    }
+
+    void cancel(Consumer consumer) {
+        if (consumer.equals(active)) {
+            cancelled.add(new Cancelled(consumer, nowMillis + SUCCESSOR_WAIT_MILLIS));
+        }
+        closeChannel(consumer, List.of());
+    }
+
+    /** The consumer leaves and the messages return in one step. */
+    void closeChannel(@Nullable Consumer consumer, List<Message> held) {
+        consumers.remove(consumer);
+        if (!consumers.contains(active)) {
+            active = null;
+        }
+        requeue(held);
+    }
+
+    void follow(QueueRules newRules) {
+        rules = newRules;
+        proceed();
+    }
+
+    void routeDeadLetters(boolean hasRoute) {
+        hasDeadLetterRoute = hasRoute;
+        if (hasRoute) {
+            deadLetters.addAll(pending);
+            pending.clear();
+        }
+    }
+
+    List<DeadLetter> takeDeadLetters() {
+        List<DeadLetter> taken = List.copyOf(deadLetters);
+        deadLetters.clear();
+        return taken;
+    }
+
+    void advance(long millis) {
+        nowMillis += millis;
+        proceed();
+    }
+
+    void restart(boolean crashed, long downtimeMillis) {
+        ready.addAll(unacknowledged);
+        unacknowledged.clear();
+        ready.removeIf(message -> !message.persistent && !rules.quorum());
+        deadLetters.removeIf(letter -> !letter.message.persistent);
+        for (Message message : ready) {
+            message.holder = null;
+            message.requeued = false;
+            message.recovered |= crashed;
+        }
+        consumers.clear();
+        cancelled.clear();
+        active = null;
+        turns = 0;
+        advance(downtimeMillis);
+    }
+
+    int ready() {
+        return ready.size();
+    }
+
+    int pendingDeadLetters() {
+        return pending.size();
+    }
+
+    /** The counts and sizes that an operator sees. */
+    List<Long> statistics() {
+        return List.of(
+                (long) ready.size(),
+                bytes(ready),
+                (long) unacknowledged.size(),
+                bytes(unacknowledged),
+                (long) pending.size(),
+                (long) consumers.size());
+    }
+
+    /** Order holds among the messages of one rank. */
+    int rank(Message message) {
+        return rules.quorum()
+                ? (message.priority >= URGENT_PRIORITY ? 1 : 0)
+                : Math.min(message.priority, rules.maxPriority());
+    }
+
+    /** Drops what exceeds a limit or has expired, and delivers all that consumers can take. */
+    private void proceed() {
+        while (rules.dropsHead() && exceedsLimit(ready)) {
+            die(take(), "maxlen");
+        }
+        expire();
+        while (!candidates().isEmpty() && !ready.isEmpty()) {
+            deliver(take());
+            expire();
+        }
+    }
+
+    private boolean exceedsLimit(List<Message> messages) {
+        return messages.size() > rules.maxLength() || bytes(messages) > rules.maxBytes();
+    }
+
+    private static long bytes(List<Message> messages) {
+        return messages.stream().mapToLong(message -> message.bytes).sum();
+    }
+
+    /** Messages expire at the head; a quorum queue has one for each rank. */
+    private void expire() {
+        for (Optional<Message> due = expiredHead(); due.isPresent(); due = expiredHead()) {
+            ready.remove(due.get());
+            die(due.get(), "expired");
+        }
+    }
+
+    private Optional<Message> expiredHead() {
+        Predicate<Message> expired = message -> message.expiresAtMillis <= nowMillis;
+        return rules.quorum()
+                ? oldest(message -> rank(message) == 0)
+                        .filter(expired)
+                        .or(() -> oldest(message -> rank(message) == 1).filter(expired))
+                : highest().filter(expired);
+    }
+
+    private Optional<Message> oldest(Predicate<Message> among) {
+        return ready.stream().filter(among).min(OLDEST_FIRST);
+    }
+
+    private Optional<Message> highest() {
+        return ready.stream()
+                .min(Comparator.<Message>comparingInt(message -> -rank(message)).thenComparing(OLDEST_FIRST));
+    }
+
+    private Message take() {
+        Message next =
+                (rules.quorum() ? oldest(message -> message.requeued).or(this::nextTurn) : highest()).orElseThrow();
+        ready.remove(next);
+        return next;
+    }
+
+    /** Two of three turns go to an urgent message, the third to the oldest. */
+    private Optional<Message> nextTurn() {
+        return ++turns % 3 == 0 ? oldest(message -> true) : highest();
+    }
+
+    private List<Consumer> candidates() {
+        if (!rules.singleActiveConsumer()) {
+            return consumers.stream().filter(this::hasCapacity).toList();
+        }
+        Consumer best = consumers.stream()
+                .min(Comparator.comparingInt(consumer -> -consumer.priority))
+                .orElse(null);
+        if (best == null) {
+            return List.of();
+        }
+        if (active == null || (outranks(best, active) && heldBy(active) == 0)) {
+            active = best;
+        }
+        boolean waits = outranks(best, active)
+                || cancelled.stream().anyMatch(left -> left.untilMillis > nowMillis && heldBy(left.consumer) > 0);
+        return waits || !hasCapacity(active) ? List.of() : List.of(active);
+    }
+
+    private boolean outranks(Consumer challenger, Consumer incumbent) {
+        return rules.quorum() && challenger.priority > incumbent.priority;
+    }
+
+    private boolean hasCapacity(Consumer consumer) {
+        return consumer.prefetch == 0 || heldBy(consumer) < consumer.prefetch;
+    }
+
+    private long heldBy(Consumer consumer) {
+        return unacknowledged.stream()
+                .filter(message -> consumer.equals(message.holder))
+                .count();
+    }
+
+    private void deliver(Message message) {
+        Consumer consumer = deliveries.deliver(message, candidates());
+        if (!consumer.noAck) {
+            message.holder = consumer;
+            unacknowledged.add(message);
+        }
+    }
+
+    private void release(Message message) {
+        unacknowledged.remove(message);
+        message.holder = null;
+    }
+
+    private void die(Message message, String reason) {
+        if (hasDeadLetterRoute && !rules.deadLetters().equals("none")) {
+            deadLetters.add(new DeadLetter(message, reason));
+        } else if (rules.atLeastOnce()) {
+            pending.add(new DeadLetter(message, reason));
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "ready " + ready + ", unacknowledged " + unacknowledged + ", consumers " + consumers;
+    }
+}

@@ -1,0 +1,521 @@
+package io.jumpmq.simulation;
+
+import static io.jumpmq.simulation.QueueRules.DEAD_LETTER_EXCHANGE;
+import static io.jumpmq.simulation.QueueRules.UNLIMITED;
+import static io.jumpmq.simulation.QueueRules.oneOf;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.simulation.NaiveQueue.Consumer;
+import io.jumpmq.simulation.NaiveQueue.DeadLetter;
+import io.jumpmq.simulation.NaiveQueue.Message;
+import io.jumpmq.simulation.SimulatedClient.Content;
+import io.jumpmq.store.SimulatedDisk;
+import io.jumpmq.store.SimulatedStore;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One queue with random {@link QueueRules}, in a whole broker on simulated disks, under random AMQP operations, memory limits and
+ * restarts. After each operation the broker comes to rest, and its deliveries, confirms, dead letters and statistics must equal those
+ * of a {@link NaiveQueue}.
+ */
+final class QueueStory extends Story {
+    private static final String QUEUE = "work";
+    private static final String DEAD_LETTERS = "dead";
+    private static final int CONTROL = 1;
+    private static final int FIRST_WORKER = 2;
+    private static final int WORKERS = 3;
+    private static final long AMPLE_MEMORY = 1L << 30;
+    private static final long DEAD_LETTER_RETRY_MILLIS = 1_000;
+
+    private record Received(
+            int channel, Method method, @Nullable Content content) {}
+
+    /** A channel that consumes and gets. */
+    private static final class Worker {
+        final int channel;
+        final NavigableMap<Long, Message> held = new TreeMap<>();
+
+        @Nullable Consumer consumer;
+
+        Worker(int channel) {
+            this.channel = channel;
+        }
+    }
+
+    private final QueueRules rules = QueueRules.draw(random);
+    private final NaiveQueue model = new NaiveQueue(rules, this::expectDelivery);
+    private final int maxBodyBytes = oneOf(random, 300, 5_000, 5_000, 40_000);
+    private final boolean setsExpiration = random.nextBoolean();
+    private final List<Worker> workers = new ArrayList<>();
+
+    /** Deliveries from the queue that the model has not matched yet. */
+    private final Deque<Received> deliveries = new ArrayDeque<>();
+
+    /** All else that the broker sent during the last operation, except confirms. */
+    private final List<Received> replies = new ArrayList<>();
+
+    /** Whether the model confirms a message, and whether the broker did, by name. */
+    private final Map<String, Boolean> expectedConfirms = new HashMap<>();
+
+    private final Map<String, Boolean> confirms = new HashMap<>();
+
+    private SimulatedDisk catalogDisk = new SimulatedDisk();
+    private SimulatedDisk messageDisk = new SimulatedDisk();
+    private long memoryBytes = drawMemory();
+    private boolean hasDeadLetterRoute = true;
+    private int lastId;
+    private SimulatedNode node;
+    private SimulatedClient client;
+    private UnconfirmedMessages unconfirmed;
+
+    @SuppressWarnings("NullAway.Init") // The story begins by starting a node.
+    QueueStory(long seed) {
+        super(seed);
+    }
+
+    @Override
+    protected void run() throws IOException {
+        start(1_700_000_000_000L);
+        call(CONTROL, new Method.QueueDeclare(QUEUE, false, true, false, false, false, rules.arguments()));
+        call(CONTROL, new Method.QueueDeclare(DEAD_LETTERS, false, true, false, false, false, FieldTable.EMPTY));
+        bindDeadLetters();
+        for (int left = 100 + random.nextInt(150); left > 0; left--) {
+            operate();
+            compare();
+        }
+        drain();
+    }
+
+    @Override
+    protected String describe() {
+        return rules + "\nMemory limit " + memoryBytes + "; the model has " + model;
+    }
+
+    private void operate() throws IOException {
+        Worker worker = workers.get(random.nextInt(WORKERS));
+        switch (random.nextInt(40)) {
+            case 0, 1, 2, 3, 4, 5, 6, 7 -> publish();
+            case 8, 9, 10 -> repeat(40, this::publish);
+            case 11, 12, 13 -> get(worker, random.nextInt(4) == 0);
+            case 14, 15 -> repeat(20, () -> get(worker, false));
+            case 16, 17, 18, 19, 20, 21, 22, 23, 24 -> settleDeliveries(worker);
+            case 25, 26, 27 -> consumeOrCancel(worker);
+            case 28 -> reopen(worker);
+            case 29, 30, 31 -> advance(random.nextInt(random.nextBoolean() ? 200 : 3_000));
+            case 32, 33 -> limitMemory(random.nextInt(3) == 0 ? 0 : drawMemory());
+            case 34 -> compareDeadLetters();
+            case 35 -> toggleDeadLetterRoute();
+            case 36 -> changePolicy();
+            case 37 -> restart(random.nextBoolean());
+            case 38 -> purge();
+            default -> {
+                trace("page out");
+                node.pageOut();
+                rest();
+            }
+        }
+    }
+
+    private void repeat(int maxTimes, Runnable operation) {
+        for (int left = 1 + random.nextInt(maxTimes); left > 0; left--) {
+            operation.run();
+            compare();
+        }
+    }
+
+    // Operations: each goes to the broker first, then to the model.
+
+    private void publish() {
+        long ttl = setsExpiration && random.nextInt(3) == 0 ? random.nextInt(6) * 700L : UNLIMITED;
+        Message message = new Message(
+                ++lastId, 10 + random.nextInt(maxBodyBytes), random.nextInt(10), random.nextInt(4) > 0, ttl);
+        trace("publish " + message + ", " + message.bytes + " bytes" + (ttl == UNLIMITED ? "" : ", TTL " + ttl));
+        MessageProperties properties = new MessageProperties(
+                null,
+                null,
+                null,
+                message.persistent ? 2 : 1,
+                message.priority,
+                null,
+                null,
+                ttl == UNLIMITED ? null : Long.toString(ttl),
+                null,
+                null,
+                null,
+                null,
+                null,
+                null);
+        String name = unconfirmed.next(message.toString());
+        client.publish(CONTROL, "", QUEUE, properties, body(message));
+        rest();
+        if (client.isHeldByAlarm()) {
+            counts.add("blocked publishes");
+            withAmpleMemory(this::rest);
+        }
+        boolean accepted = model.publish(message);
+        expectedConfirms.put(name, accepted);
+        counts.add(accepted ? "confirms" : "nacks");
+    }
+
+    private void get(Worker worker, boolean noAck) {
+        trace("get on channel " + worker.channel + (noAck ? ", no-ack" : ""));
+        Received reply = call(worker.channel, new Method.BasicGet(QUEUE, noAck));
+        Optional<Message> expected = model.get(noAck);
+        assertThat(reply.method)
+                .isInstanceOf(expected.isEmpty() ? Method.BasicGetEmpty.class : Method.BasicGetOk.class);
+        if (reply.method instanceof Method.BasicGetOk ok) {
+            expect(expected.orElseThrow(), reply, ok.redelivered());
+            counts.add(node.broker().alarms().isEmpty() ? "gets" : "gets during an alarm");
+            if (!noAck) {
+                worker.held.put(ok.deliveryTag(), expected.orElseThrow());
+            }
+        }
+    }
+
+    private void settleDeliveries(Worker worker) {
+        if (worker.held.isEmpty()) {
+            return;
+        }
+        long tag = List.copyOf(worker.held.keySet()).get(random.nextInt(worker.held.size()));
+        boolean multiple = random.nextBoolean();
+        Map<Long, Message> chosen = worker.held.subMap(multiple ? 0 : tag, true, tag, true);
+        List<Message> messages = List.copyOf(chosen.values());
+        chosen.clear();
+        switch (random.nextInt(5)) {
+            case 0, 1 -> {
+                trace("requeue " + messages);
+                send(worker.channel, new Method.BasicNack(tag, multiple, true));
+                model.requeue(messages);
+            }
+            case 2 -> {
+                trace("reject " + messages);
+                send(worker.channel, new Method.BasicNack(tag, multiple, false));
+                model.reject(messages);
+            }
+            default -> {
+                trace("acknowledge " + messages);
+                send(worker.channel, new Method.BasicAck(tag, multiple));
+                model.acknowledge(messages);
+            }
+        }
+    }
+
+    private void consumeOrCancel(Worker worker) {
+        Consumer current = worker.consumer;
+        if (current != null) {
+            trace("cancel " + current.tag());
+            call(worker.channel, new Method.BasicCancel(current.tag(), false));
+            worker.consumer = null;
+            model.cancel(current);
+            return;
+        }
+        Consumer consumer = new Consumer(
+                "c" + ++lastId, oneOf(random, 1, 1, 2, 3, 5, 20, 0), random.nextInt(12) == 0, random.nextInt(3));
+        trace("consume on channel " + worker.channel + ": " + consumer);
+        FieldTable arguments = FieldTable.of(Map.of("x-priority", consumer.priority()));
+        call(worker.channel, new Method.BasicQos(0, consumer.prefetch(), false));
+        call(
+                worker.channel,
+                new Method.BasicConsume(QUEUE, consumer.tag(), false, consumer.noAck(), false, false, arguments));
+        worker.consumer = consumer;
+        model.consume(consumer);
+    }
+
+    private void reopen(Worker worker) {
+        trace("close channel " + worker.channel);
+        call(worker.channel, new Method.ChannelClose(200, "", 0, 0));
+        model.closeChannel(worker.consumer, List.copyOf(worker.held.values()));
+        worker.consumer = null;
+        worker.held.clear();
+        call(worker.channel, new Method.ChannelOpen());
+    }
+
+    private void purge() {
+        trace("purge");
+        assertThat(call(CONTROL, new Method.QueuePurge(QUEUE, false)).method)
+                .isEqualTo(new Method.QueuePurgeOk(model.purge()));
+    }
+
+    private void advance(long millis) {
+        trace("advance " + millis + " ms");
+        node.advance(millis);
+        rest();
+        model.advance(millis);
+    }
+
+    private long drawMemory() {
+        return oneOf(random, 20_000L, 100_000L, 400_000L, AMPLE_MEMORY);
+    }
+
+    /** A limit of 0 raises the alarm, as other queues would that fill the memory. */
+    private void limitMemory(long bytes) {
+        trace("limit memory to " + bytes);
+        memoryBytes = bytes;
+        node.broker().memory().limit(bytes);
+        rest();
+    }
+
+    private void withAmpleMemory(Runnable action) {
+        node.broker().memory().limit(AMPLE_MEMORY);
+        action.run();
+        node.broker().memory().limit(memoryBytes);
+        rest();
+    }
+
+    private void changePolicy() {
+        long ttl = oneOf(random, UNLIMITED, UNLIMITED, 1_500L);
+        long maxLength = oneOf(random, UNLIMITED, UNLIMITED, random.nextLong(30));
+        trace("set a policy: message-ttl " + ttl + ", max-length " + maxLength);
+        Policy policy = Policy.of(
+                "limits", QUEUE, Policy.Target.QUEUES, 0, Map.of("message-ttl", ttl, "max-length", maxLength), false);
+        var done = node.broker().administer(List.of(new Command.SetPolicy(SimulatedNode.VHOST, policy)));
+        rest();
+        assertThat(done).isCompleted();
+        model.follow(rules.withPolicy(ttl, maxLength));
+    }
+
+    private void toggleDeadLetterRoute() {
+        hasDeadLetterRoute = !hasDeadLetterRoute;
+        trace((hasDeadLetterRoute ? "bind" : "unbind") + " the dead-letter queue");
+        counts.add("retried dead letters", model.pendingDeadLetters());
+        model.routeDeadLetters(hasDeadLetterRoute);
+        if (hasDeadLetterRoute) {
+            bindDeadLetters();
+            advance(DEAD_LETTER_RETRY_MILLIS);
+        } else {
+            call(CONTROL, new Method.QueueUnbind(DEAD_LETTERS, DEAD_LETTER_EXCHANGE, "", FieldTable.EMPTY));
+        }
+    }
+
+    private void bindDeadLetters() {
+        call(CONTROL, new Method.QueueBind(DEAD_LETTERS, DEAD_LETTER_EXCHANGE, "", false, FieldTable.EMPTY));
+    }
+
+    /** The crash is that of an idle process; {@code BrokerStory} covers power loss at any step. */
+    private void restart(boolean crash) throws IOException {
+        awaitConfirms();
+        if (crash) {
+            node.kill();
+        } else {
+            workers.forEach(this::reopen);
+            client.hangUp();
+            node.stop();
+        }
+        long downtimeMillis = random.nextInt(3_000);
+        trace((crash ? "crash" : "stop") + ", and start after " + downtimeMillis + " ms");
+        catalogDisk = catalogDisk.kill();
+        messageDisk = messageDisk.kill();
+        start(node.nowMillis() + downtimeMillis);
+        model.restart(crash, downtimeMillis);
+        counts.add("recovered messages", model.ready());
+    }
+
+    private void start(long nowMillis) throws IOException {
+        Simulation simulation = Simulation.anyOrder(random, nowMillis);
+        node = new SimulatedNode(
+                simulation,
+                new SimulatedStore(simulation, catalogDisk, messageDisk),
+                SimulatedStore.shape(memoryBytes));
+        client = new SimulatedClient(
+                node, 1, node.loops().get(random.nextInt(node.loops().size())), this::received);
+        unconfirmed = new UnconfirmedMessages();
+        send(CONTROL, new Method.ChannelOpen());
+        call(CONTROL, new Method.ConfirmSelect(false));
+        workers.clear();
+        for (int channel = FIRST_WORKER; channel < FIRST_WORKER + WORKERS; channel++) {
+            workers.add(new Worker(channel));
+            call(channel, new Method.ChannelOpen());
+        }
+    }
+
+    /** Takes out all messages; then the broker must hold no memory for them. */
+    private void drain() {
+        workers.forEach(this::reopen);
+        if (!hasDeadLetterRoute) {
+            toggleDeadLetterRoute();
+        }
+        while (model.ready() > 0) {
+            get(workers.get(0), true);
+        }
+        awaitConfirms();
+        compareDeadLetters();
+        client.hangUp();
+        node.settle();
+        assertThat(node.broker().memory().heldBytes())
+                .as("memory in use when all queues are empty")
+                .isZero();
+    }
+
+    // The connection.
+
+    private void send(int channel, Method method) {
+        replies.clear();
+        client.send(channel, method);
+        rest();
+    }
+
+    private Received call(int channel, Method method) {
+        send(channel, method);
+        assertThat(replies).as("the reply to %s", method).isNotEmpty();
+        return replies.get(0);
+    }
+
+    /** Lets the broker finish. Sometimes it has to page out in the middle of its work. */
+    private void rest() {
+        if (memoryBytes != AMPLE_MEMORY && random.nextInt(8) == 0) {
+            for (int steps = random.nextInt(12); steps > 0; steps--) {
+                node.step();
+            }
+            node.pageOut();
+        }
+        node.settle();
+        client.listen();
+        assertThat(node.failures()).isEmpty();
+    }
+
+    private void received(int channel, Method method, @Nullable Content content) {
+        assertThat(method).isNotInstanceOf(Method.ChannelClose.class);
+        if (method instanceof Method.BasicAck ack) {
+            unconfirmed.settle(ack).forEach(name -> confirms.put(name, true));
+        } else if (method instanceof Method.BasicNack nack) {
+            unconfirmed.settle(nack).forEach(name -> confirms.put(name, false));
+        } else if (method instanceof Method.BasicDeliver && channel != CONTROL) {
+            deliveries.add(new Received(channel, method, content));
+        } else {
+            replies.add(new Received(channel, method, content));
+        }
+    }
+
+    // The comparison.
+
+    private void compare() {
+        assertThat(deliveries.stream().map(QueueStory::name))
+                .as("deliveries that the model did not make")
+                .isEmpty();
+        var queue = node.vhost().requireQueue(QUEUE).port().figures();
+        assertThat(List.of(
+                        (long) queue.ready(),
+                        queue.readyBytes(),
+                        (long) queue.unacknowledged(),
+                        queue.unacknowledgedBytes(),
+                        (long) queue.dead(),
+                        (long) queue.consumers()))
+                .as("ready, their bytes, unacknowledged, their bytes, pending dead letters, consumers")
+                .isEqualTo(model.statistics());
+        if (queue.pagedOut() > 0) {
+            counts.add(rules.maxPriority() > 0 ? "steps with paged priorities" : "steps with paged messages");
+        }
+    }
+
+    private void awaitConfirms() {
+        advance(SimulatedNode.WRITE_BEHIND_MILLIS);
+        compare();
+        assertThat(confirms).as("confirms (true) and nacks").isEqualTo(expectedConfirms);
+    }
+
+    private Consumer expectDelivery(Message message, List<Consumer> candidates) {
+        assertThat(deliveries)
+                .as("the delivery of %s to one of %s", message, candidates)
+                .isNotEmpty();
+        Received received = deliveries.remove();
+        Method.BasicDeliver deliver = (Method.BasicDeliver) received.method;
+        expect(message, received, deliver.redelivered());
+        Worker worker = workers.get(received.channel - FIRST_WORKER);
+        Consumer consumer = Objects.requireNonNull(worker.consumer);
+        assertThat(consumer).as("the consumer of %s", message).isIn(candidates);
+        if (!consumer.noAck()) {
+            worker.held.put(deliver.deliveryTag(), message);
+        }
+        counts.add(rules.singleActiveConsumer() ? "deliveries to a single active consumer" : "deliveries");
+        return consumer;
+    }
+
+    private void expect(Message message, Received received, boolean redelivered) {
+        expectBody(message, received);
+        if (message.delivered || !message.recovered) {
+            assertThat(redelivered).as("%s is marked as redelivered", message).isEqualTo(message.delivered);
+        }
+        if (rules.quorum()) {
+            assertThat(((Number) header(received, "x-delivery-count")).intValue())
+                    .as("x-delivery-count of %s", message)
+                    .isBetween(message.failures, message.failures + (message.recovered ? 1 : 0));
+        }
+        message.delivered = true;
+    }
+
+    /** Consumes the dead-letter queue. */
+    private void compareDeadLetters() {
+        trace("consume the dead letters");
+        send(CONTROL, new Method.BasicConsume(DEAD_LETTERS, DEAD_LETTERS, false, true, false, true, FieldTable.EMPTY));
+        List<Received> found = List.copyOf(replies);
+        call(CONTROL, new Method.BasicCancel(DEAD_LETTERS, false));
+        List<String> names = found.stream()
+                .map(letter -> name(letter) + " " + header(letter, "x-first-death-reason"))
+                .toList();
+        List<DeadLetter> expected = model.takeDeadLetters();
+        assertThat(names)
+                .as("dead letters")
+                .containsExactlyInAnyOrderElementsOf(
+                        expected.stream().map(QueueStory::name).toList());
+        Map<String, Integer> lastOfKind = new HashMap<>();
+        for (DeadLetter letter : expected) {
+            int index = names.indexOf(name(letter));
+            expectBody(letter.message(), found.get(index));
+            counts.add(letter.reason());
+            // Retries may overtake each other, and the messages of a closed channel return in no given order.
+            if (!rules.atLeastOnce() && !letter.reason().equals("delivery_limit")) {
+                Integer last = lastOfKind.put(letter.reason() + model.rank(letter.message()), index);
+                assertThat(index)
+                        .as("the place of %s in %s", name(letter), names)
+                        .isGreaterThan(last == null ? -1 : last);
+            }
+        }
+    }
+
+    private static void expectBody(Message message, Received received) {
+        assertThat(name(received)).as("the next message").isEqualTo(name(message));
+        assertThat(Objects.requireNonNull(received.content).body().equals(body(message)))
+                .as("the body of %s is intact", message)
+                .isTrue();
+    }
+
+    private static Object header(Received received, String name) {
+        FieldTable headers =
+                Objects.requireNonNull(received.content).properties().headers();
+        return Objects.requireNonNull(Objects.requireNonNull(headers).get(name), name);
+    }
+
+    private static String body(Message message) {
+        String start = name(message) + " ";
+        return start + String.valueOf((char) ('a' + message.id % 26)).repeat(message.bytes - start.length());
+    }
+
+    private static String name(Message message) {
+        return "m" + message.id;
+    }
+
+    private static String name(DeadLetter letter) {
+        return name(letter.message()) + " " + letter.reason();
+    }
+
+    private static String name(Received received) {
+        String body = Objects.requireNonNull(received.content).body();
+        return body.substring(0, body.indexOf(' '));
+    }
+}

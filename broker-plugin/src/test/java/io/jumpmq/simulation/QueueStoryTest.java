@@ -1,0 +1,44 @@
+package io.jumpmq.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs {@link QueueStory} with many seeds. */
+class QueueStoryTest {
+    private static final List<String> REQUIRED_EVENTS = List.of(
+            "confirms",
+            "nacks",
+            "blocked publishes",
+            "gets",
+            "gets during an alarm",
+            "deliveries",
+            "deliveries to a single active consumer",
+            "expired",
+            "maxlen",
+            "rejected",
+            "delivery_limit",
+            "retried dead letters",
+            "recovered messages",
+            "steps with paged messages");
+
+    @Test
+    void aQueueWithAnyMixOfFeaturesBehavesLikeTheModel() {
+        run(Seeds.from(1, 20));
+    }
+
+    @Test
+    @Tag("long")
+    void aQueueWithAnyMixOfFeaturesBehavesLikeTheModelInTheLongRun() {
+        run(Seeds.from(100_000, 5_000));
+    }
+
+    private static void run(Seeds seeds) {
+        seeds.run(
+                QueueStory::new,
+                counts ->
+                        assertThat(REQUIRED_EVENTS).as("events in %s", counts).allMatch(event -> counts.of(event) > 0));
+    }
+}
