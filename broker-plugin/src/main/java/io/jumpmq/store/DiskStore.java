@@ -310,6 +310,10 @@ public final class DiskStore implements MessageStore {
         return incarnation;
     }
 
+    public MessageStore messages() {
+        return this;
+    }
+
     /** The highest id of a queue that has messages here. */
     public long highestQueue() {
         return segments.index().highestQueue();
