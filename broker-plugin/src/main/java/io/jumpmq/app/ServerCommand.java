@@ -166,6 +166,7 @@ final class ServerCommand implements Callable<Integer> {
         // One write: printf writes each part by itself, and log lines of other threads would land between them.
         System.out.print("JumpMQ is ready: " + String.join(", ", listening) + " ("
                 + (System.nanoTime() - started) / 1_000_000 + " ms)" + System.lineSeparator());
+        LOG.info("Server startup complete"); // RabbitMQ's words: Testcontainers and deployment scripts wait for them.
         MemoryRelease.start(broker::heldBytes);
         return process.serve(broker);
     }
