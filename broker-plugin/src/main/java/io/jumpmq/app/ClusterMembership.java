@@ -13,7 +13,6 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.ClusterNode;
 import io.jumpmq.cluster.EngineCodec;
-import io.jumpmq.cluster.Questions;
 import io.jumpmq.cluster.link.DeferredLinks;
 import io.jumpmq.cluster.link.LocalNode;
 import io.jumpmq.cluster.link.NettyLinks;
@@ -93,13 +92,7 @@ final class ClusterMembership implements AutoCloseable {
         self = new Member(incarnation.node(), name, settings.host(), port, version);
         node = new ClusterNode(
                 new ClusterNode.Wiring(
-                        self,
-                        incarnation,
-                        catalogLoop,
-                        links,
-                        new Questions(links, catalogLoop),
-                        store.catalogRecorder(),
-                        new SecureRandom()),
+                        self, incarnation, catalogLoop, links, store.catalogRecorder(), new SecureRandom()),
                 settings.timeouts());
         queues = new ClusterQueues(incarnation, loops.loops(), formats, new DeferredLinks(links, begun));
         rediscovery = new Rediscovery(settings.discovery(), node);
@@ -122,7 +115,7 @@ final class ClusterMembership implements AutoCloseable {
     }
 
     Cluster cluster() {
-        return node;
+        return node.admin();
     }
 
     /**
@@ -172,7 +165,7 @@ final class ClusterMembership implements AutoCloseable {
 
     /** Whoever has forgotten --join once would believe that the node is where it says now. */
     private void tellIfAlone() {
-        if (!settings.discovery().mayFound() && node.members().size() == 1) {
+        if (!settings.discovery().mayFound() && node.admin().members().size() == 1) {
             LOG.warn(
                     "This node is a cluster of its own, and stays so: {} is not asked to let it in. 'jumpmq cluster join HOST:PORT --discard'"
                             + " gives up what it has and joins another cluster",
@@ -283,7 +276,7 @@ final class ClusterMembership implements AutoCloseable {
     void handOver() {
         MemberState own = null;
         NodeId successor = null;
-        for (MemberState member : node.members()) {
+        for (MemberState member : node.admin().members()) {
             if (member.member().equals(self)) {
                 own = member;
             } else if (member.isReachable() && member.role() == MemberState.Role.FOLLOWER) {
@@ -294,7 +287,7 @@ final class ClusterMembership implements AutoCloseable {
             return;
         }
         try {
-            node.transferLeadership(successor).get(HANDOVER_MILLIS, TimeUnit.MILLISECONDS);
+            node.admin().transferLeadership(successor).get(HANDOVER_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
             LOG.info("No other node has taken over the lead in time: the others will choose one");
         } catch (InterruptedException e) {

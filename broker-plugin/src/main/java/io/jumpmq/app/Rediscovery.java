@@ -37,7 +37,7 @@ final class Rediscovery implements AutoCloseable {
     }
 
     private void round() {
-        List<MemberState> members = node.members();
+        List<MemberState> members = node.admin().members();
         boolean isDue = rounds++ % QUIET_ROUNDS == 0 || members.size() == 1;
         if (!members.stream().allMatch(MemberState::isReachable) || (discovery.isDynamic() && isDue)) {
             discovery

@@ -220,7 +220,7 @@ final class RunningBroker implements AutoCloseable {
                 plugins.types(),
                 memory,
                 cluster != null ? cluster.log() : store == null ? new VolatileCatalogLog() : store.catalogLog(),
-                store == null ? MessageStore.VOLATILE : store,
+                store == null ? MessageStore.VOLATILE : store.messages(),
                 cluster == null ? QueuePlacement.HERE : cluster.placement());
         whole.set(broker);
         broker.suspendExpiry();
