@@ -2,7 +2,7 @@ package io.jumpmq.app;
 
 import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
-import io.jumpmq.management.Definitions;
+import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,12 +1,12 @@
 package io.jumpmq.app;
 
-import io.jumpmq.management.Control;
 import io.jumpmq.management.Cors;
-import io.jumpmq.management.HttpThreads;
-import io.jumpmq.management.Https;
 import io.jumpmq.management.ManagementServer;
-import io.jumpmq.management.Node;
-import io.jumpmq.management.PrometheusServer;
+import io.jumpmq.management.http.HttpThreads;
+import io.jumpmq.management.http.Https;
+import io.jumpmq.management.metrics.PrometheusServer;
+import io.jumpmq.management.node.Control;
+import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.transport.Tls;
 import java.io.IOException;

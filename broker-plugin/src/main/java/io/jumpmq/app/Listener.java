@@ -1,7 +1,7 @@
 package io.jumpmq.app;
 
 import io.jumpmq.config.Options;
-import io.jumpmq.management.Node;
+import io.jumpmq.management.node.Node;
 import io.jumpmq.transport.Tls;
 import java.io.IOException;
 import java.net.Inet6Address;

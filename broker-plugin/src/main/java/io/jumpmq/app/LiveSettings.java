@@ -3,7 +3,7 @@ package io.jumpmq.app;
 import io.jumpmq.config.Option;
 import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
-import io.jumpmq.management.Node;
+import io.jumpmq.management.node.Node;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.jumpmq.app;
 
-import io.jumpmq.management.Node;
+import io.jumpmq.management.node.Node;
 import io.jumpmq.plugin.ExchangeType;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.DeadLetter;

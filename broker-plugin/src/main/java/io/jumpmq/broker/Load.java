@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.flow.Congestion;
 import java.util.Map;
 import java.util.Set;
 

@@ -2,6 +2,7 @@ package io.jumpmq.broker;
 
 import io.jumpmq.broker.DeathCounters.Strategy;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;

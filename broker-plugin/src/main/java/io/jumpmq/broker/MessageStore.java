@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.MessageLog;

@@ -1,8 +1,8 @@
 package io.jumpmq.cli;
 
-import io.jumpmq.store.StoreInspection;
-import io.jumpmq.store.StoreInspection.Finding;
-import io.jumpmq.store.StoreInspection.Report;
+import io.jumpmq.store.repair.StoreInspection;
+import io.jumpmq.store.repair.StoreInspection.Finding;
+import io.jumpmq.store.repair.StoreInspection.Report;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

@@ -2,8 +2,8 @@ package io.jumpmq.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.broker.Congestion;
 import io.jumpmq.broker.Load;
+import io.jumpmq.broker.flow.Congestion;
 import io.netty.buffer.ByteBuf;
 import java.util.EnumSet;
 import java.util.HashMap;

@@ -1,6 +1,8 @@
 package io.jumpmq.management;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Json;
 import io.undertow.server.HttpServerExchange;
 import io.undertow.util.AttachmentKey;
 import io.undertow.util.HttpString;

@@ -2,6 +2,7 @@ package io.jumpmq.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.management.http.HttpError;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.Mechanism;

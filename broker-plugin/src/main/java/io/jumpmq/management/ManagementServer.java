@@ -4,6 +4,40 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.OperatorChannel;
+import io.jumpmq.management.api.AccessResources;
+import io.jumpmq.management.api.BindingResources;
+import io.jumpmq.management.api.ClusterResources;
+import io.jumpmq.management.api.ConnectionResources;
+import io.jumpmq.management.api.ControlResources;
+import io.jumpmq.management.api.ExchangeResources;
+import io.jumpmq.management.api.FeatureFlagResources;
+import io.jumpmq.management.api.GlobalParameterResources;
+import io.jumpmq.management.api.HealthResources;
+import io.jumpmq.management.api.HomeResources;
+import io.jumpmq.management.api.NodeResources;
+import io.jumpmq.management.api.OverviewResources;
+import io.jumpmq.management.api.ParameterResources;
+import io.jumpmq.management.api.PolicyResources;
+import io.jumpmq.management.api.QueueDocuments;
+import io.jumpmq.management.api.QueueResources;
+import io.jumpmq.management.api.RingResources;
+import io.jumpmq.management.api.ScatterGather;
+import io.jumpmq.management.api.TopicPermissionResources;
+import io.jumpmq.management.api.UserLimitResources;
+import io.jumpmq.management.definitions.DefinitionResources;
+import io.jumpmq.management.definitions.Definitions;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.HttpMemory;
+import io.jumpmq.management.http.HttpThreads;
+import io.jumpmq.management.http.HttpTransfer;
+import io.jumpmq.management.http.Https;
+import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Control;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.User;
 import io.jumpmq.value.AmqpException;
@@ -219,7 +253,7 @@ public final class ManagementServer implements AutoCloseable {
     private Routes routes(Site its) {
         Routes routes = new Routes(this::shell);
         if (its.stopped == null) {
-            Gathering gathering = new Gathering(its.node, parts);
+            ScatterGather gathering = new ScatterGather(its.node, parts);
             addAll(routes, its.node, gathering, its.statistics);
             new ControlResources(control, its.node).addTo(routes);
             new NodeResources(its.node, gathering, control).addTo(routes);
@@ -242,7 +276,7 @@ public final class ManagementServer implements AutoCloseable {
         return beforeLogin(api);
     }
 
-    private static void addAll(Routes routes, Node node, Gathering gathering, Statistics statistics) {
+    private static void addAll(Routes routes, Node node, ScatterGather gathering, Statistics statistics) {
         OperatorChannel channel = new OperatorChannel(node.broker());
         new OverviewResources(node, gathering, statistics).addTo(routes);
         new HealthResources(node, channel).addTo(routes);
@@ -275,7 +309,7 @@ public final class ManagementServer implements AutoCloseable {
             } else if (path.startsWith("/api/")) {
                 exchange.getResponseHeaders().put(Headers.CACHE_CONTROL, "no-store");
                 if (cors.tell(exchange)) {
-                    Transfer.of(exchange).send();
+                    HttpTransfer.of(exchange).send();
                     return;
                 }
                 if (path.endsWith("/")) {
@@ -304,7 +338,7 @@ public final class ManagementServer implements AutoCloseable {
                 exchange.setStatusCode(StatusCodes.MOVED_PERMANENTLY);
                 exchange.getResponseHeaders()
                         .put(Headers.LOCATION, exchange.getRequestPath().replaceFirst("/$", "") + "/index.html");
-                Transfer.of(exchange).send();
+                HttpTransfer.of(exchange).send();
             }
         };
     }
@@ -352,7 +386,7 @@ public final class ManagementServer implements AutoCloseable {
                 send(exchange, route.answer().apply(call));
                 return;
             }
-            Transfer.of(exchange)
+            HttpTransfer.of(exchange)
                     .receive(
                             route.maxBodyBytes(),
                             body -> exchange.dispatch(working, (HttpHandler) unused -> answering(exchange, () -> {
@@ -449,13 +483,13 @@ public final class ManagementServer implements AutoCloseable {
         answer.headers().forEach((name, value) -> exchange.getResponseHeaders().put(new HttpString(name), value));
         exchange.setStatusCode(answer.status());
         Object document = answer.document();
-        Transfer transfer = Transfer.of(exchange);
+        HttpTransfer transfer = HttpTransfer.of(exchange);
         if (document == null) {
             transfer.send();
             return;
         }
         exchange.getResponseHeaders().put(Headers.CONTENT_TYPE, "application/json");
-        transfer.send(document instanceof Transfer.Content own ? own : into -> Json.write(document, into));
+        transfer.send(document instanceof HttpTransfer.Content own ? own : into -> Json.write(document, into));
     }
 
     private static void send(HttpServerExchange exchange, HttpError error) {

@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import io.jumpmq.management.http.HttpError;
 import io.undertow.server.HttpServerExchange;
 import io.undertow.util.HeaderMap;
 import io.undertow.util.Headers;

@@ -1,6 +1,6 @@
 package io.jumpmq.session;
 
-import io.jumpmq.broker.ConnectionMemory;
+import io.jumpmq.broker.flow.ConnectionMemory;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;

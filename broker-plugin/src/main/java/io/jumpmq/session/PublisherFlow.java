@@ -1,6 +1,6 @@
 package io.jumpmq.session;
 
-import io.jumpmq.broker.Congestion;
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.QueuePort;

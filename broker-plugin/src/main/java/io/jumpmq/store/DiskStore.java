@@ -1,12 +1,12 @@
 package io.jumpmq.store;
 
-import io.jumpmq.broker.Congestion;
 import io.jumpmq.broker.DamagedMessage;
 import io.jumpmq.broker.MessageStore;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueSite;
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
@@ -16,8 +16,37 @@ import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.metrics.DiskCounters;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.metrics.StoreFigures;
-import io.jumpmq.store.MessageSegments.Commit;
-import io.jumpmq.store.MessageSegments.Slot;
+import io.jumpmq.store.catalog.CatalogJournal;
+import io.jumpmq.store.catalog.CatalogRecovery;
+import io.jumpmq.store.catalog.JournalRecorder;
+import io.jumpmq.store.catalog.LocalCatalogLog;
+import io.jumpmq.store.disk.DirectoryGuard;
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.MeasuredDisk;
+import io.jumpmq.store.disk.ProgressDisk;
+import io.jumpmq.store.disk.StoreFailure;
+import io.jumpmq.store.disk.StoreLock;
+import io.jumpmq.store.format.DamageHandler;
+import io.jumpmq.store.format.DamagedException;
+import io.jumpmq.store.messages.MessageSegments;
+import io.jumpmq.store.messages.MessageSegments.Commit;
+import io.jumpmq.store.messages.MessageSegments.Slot;
+import io.jumpmq.store.messages.SegmentFiles;
+import io.jumpmq.store.messages.SegmentRecovery;
+import io.jumpmq.store.messages.SlotReader;
+import io.jumpmq.store.raft.DiskRaftStore;
+import io.jumpmq.store.raft.RaftRecovery;
+import io.jumpmq.store.writer.DeferredMessages;
+import io.jumpmq.store.writer.MessageLoader;
+import io.jumpmq.store.writer.OpenQueues;
+import io.jumpmq.store.writer.QueueLog;
+import io.jumpmq.store.writer.StoreFlusher;
+import io.jumpmq.store.writer.StoreMaintenance;
+import io.jumpmq.store.writer.StoreThread;
+import io.jumpmq.store.writer.StoreWriter;
+import io.jumpmq.store.writer.WriteBatch;
+import io.jumpmq.store.writer.WriteBatcher;
+import io.jumpmq.store.writer.WriteRound;
 import io.microraft.persistence.RaftStoreSerializer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,7 +91,7 @@ public final class DiskStore implements MessageStore {
 
     private static final long SEGMENT_SHARE = 4;
 
-    private final Claim claim;
+    private final DirectoryGuard claim;
     private final StoreSettings settings;
     private final SegmentRecovery found;
     private final Disk consensusDisk;
@@ -87,13 +116,13 @@ public final class DiskStore implements MessageStore {
     private final AtomicLong unflushedBytes = new AtomicLong();
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final StoreFailure failure = new StoreFailure(this::failed);
-    private final StoreUpkeep upkeep;
+    private final StoreMaintenance upkeep;
     final StoreFlusher flusher;
     final StoreWriter writer;
-    private final Map<Loop, Outbox> outboxes = new ConcurrentHashMap<>();
+    private final Map<Loop, WriteBatcher> outboxes = new ConcurrentHashMap<>();
 
     private DiskStore(
-            Claim claim,
+            DirectoryGuard claim,
             StoreSettings settings,
             StoreDisks disks,
             SegmentFiles files,
@@ -125,7 +154,7 @@ public final class DiskStore implements MessageStore {
         this.reading = reading;
         this.reader = reader;
         this.onFailure = onFailure;
-        this.upkeep = new StoreUpkeep(
+        this.upkeep = new StoreMaintenance(
                 claim,
                 segments,
                 journal,
@@ -184,11 +213,11 @@ public final class DiskStore implements MessageStore {
         WatchedDisk messages = WatchedDisk.of(directory.resolve(StoreDisks.MESSAGES), disks.messages());
         WatchedDisk consensus = WatchedDisk.of(directory.resolve(StoreDisks.CONSENSUS), disks.consensus());
         return open(
-                new DirectoryClaim(lock, List.of(catalog, messages, consensus)),
+                new LockedDirectory(lock, List.of(catalog, messages, consensus)),
                 new StoreDisks(
-                        new ReportedDisk(catalog, StoreDisks.CATALOG, progress),
-                        new ReportedDisk(messages, StoreDisks.MESSAGES, progress),
-                        new ReportedDisk(consensus, StoreDisks.CONSENSUS, progress)),
+                        new ProgressDisk(catalog, StoreDisks.CATALOG, progress),
+                        new ProgressDisk(messages, StoreDisks.MESSAGES, progress),
+                        new ProgressDisk(consensus, StoreDisks.CONSENSUS, progress)),
                 settings,
                 formats,
                 onFailure);
@@ -196,7 +225,7 @@ public final class DiskStore implements MessageStore {
 
     /** As {@link #open(Path, StoreSettings, List, Consumer, Consumer)}, on any disks. */
     static DiskStore open(
-            Claim claim,
+            DirectoryGuard claim,
             StoreDisks disks,
             StoreSettings settings,
             List<MessageFormat> formats,
@@ -238,7 +267,7 @@ public final class DiskStore implements MessageStore {
      * @param nanoTime when to look how much room there is
      */
     static DiskStore open(
-            Claim claim,
+            DirectoryGuard claim,
             StoreDisks disks,
             StoreSettings settings,
             List<MessageFormat> formats,
@@ -255,7 +284,7 @@ public final class DiskStore implements MessageStore {
                     new MeasuredDisk(disks.messages(), counters),
                     new MeasuredDisk(disks.consensus(), counters));
             SegmentFiles files = new SegmentFiles(measured.messages(), segmentBytes, workers.apply("files"), nanoTime);
-            StoreRecovery found = StoreRecovery.read(measured, files, segmentBytes, Damage.REFUSED);
+            StoreRecovery found = StoreRecovery.read(measured, files, segmentBytes, DamageHandler.REFUSED);
             Incarnation last = found.catalog().incarnation();
             CatalogJournal journal = CatalogJournal.open(
                     measured.catalog(), found.catalog(), Math.min(JOURNAL_STEP, segmentBytes / SEGMENT_SHARE));
@@ -412,7 +441,8 @@ public final class DiskStore implements MessageStore {
     @Override
     public MessageLog open(long queue, Loop home, LogListener listener) {
         queues.open(queue, listener);
-        return new QueueLog(queue, listener, outboxes.computeIfAbsent(home, loop -> new Outbox(loop, this::handOver)));
+        return new QueueLog(
+                queue, listener, outboxes.computeIfAbsent(home, loop -> new WriteBatcher(loop, this::handOver)));
     }
 
     @Override
@@ -469,7 +499,7 @@ public final class DiskStore implements MessageStore {
         upkeep.limitDisk(bytes);
     }
 
-    private void handOver(Work work) {
+    private void handOver(WriteBatch work) {
         unflushedBytes.addAndGet(work.bytes);
         writer.take(work);
     }

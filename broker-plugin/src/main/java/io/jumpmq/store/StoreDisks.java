@@ -1,5 +1,7 @@
 package io.jumpmq.store;
 
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.FileDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -8,13 +10,13 @@ import java.nio.file.Path;
  *
  * @param consensus empty, and not even there, as long as the node belongs to no cluster
  */
-record StoreDisks(Disk catalog, Disk messages, Disk consensus) {
+public record StoreDisks(Disk catalog, Disk messages, Disk consensus) {
     static final String CATALOG = "catalog";
     static final String MESSAGES = "messages";
     static final String CONSENSUS = "consensus";
 
     /** The one with that name. */
-    Disk of(String directory) {
+    public Disk of(String directory) {
         return switch (directory) {
             case CATALOG -> catalog;
             case CONSENSUS -> consensus;
@@ -23,7 +25,7 @@ record StoreDisks(Disk catalog, Disk messages, Disk consensus) {
     }
 
     /** Those of a directory that is only looked at. */
-    static StoreDisks of(Path directory) throws IOException {
+    public static StoreDisks of(Path directory) throws IOException {
         return new StoreDisks(
                 new FileDisk(directory.resolve(CATALOG)),
                 new FileDisk(directory.resolve(MESSAGES)),

@@ -2,20 +2,30 @@ package io.jumpmq.store;
 
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.store.catalog.CatalogRecovery;
+import io.jumpmq.store.format.DamageHandler;
+import io.jumpmq.store.format.DamagedException;
+import io.jumpmq.store.format.Manifest;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.format.Watermark;
+import io.jumpmq.store.messages.MessageSegments;
+import io.jumpmq.store.messages.SegmentRecovery;
+import io.jumpmq.store.raft.RaftRecovery;
 import java.io.IOException;
 
 /**
  * What the files of a store hold, catalog and messages together. Changes nothing: a start goes on from it, an inspection
  * tells it.
  */
-record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messages, RaftRecovery.Found consensus) {
+public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messages, RaftRecovery.Found consensus) {
 
     /**
      * Reads all files.
      *
      * @param damage told of what is wrong with them
      */
-    static StoreRecovery read(StoreDisks disks, MessageSegments.Supply supply, long segmentBytes, Damage damage)
+    public static StoreRecovery read(
+            StoreDisks disks, MessageSegments.Supply supply, long segmentBytes, DamageHandler damage)
             throws IOException {
         RaftRecovery.Found consensus = RaftRecovery.read(disks.consensus(), damage.in(StoreDisks.CONSENSUS));
         CatalogRecovery.Found catalog = CatalogRecovery.read(disks.catalog(), damage.in(StoreDisks.CATALOG));
@@ -32,7 +42,7 @@ record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messages, Ra
     }
 
     private static void agree(
-            CatalogRecovery.Found catalog, SegmentRecovery messages, RaftRecovery.Found consensus, Damage damage)
+            CatalogRecovery.Found catalog, SegmentRecovery messages, RaftRecovery.Found consensus, DamageHandler damage)
             throws DamagedException {
         if (catalog.isNew() && !(messages.isNew() && consensus.isNew())) {
             damage.in(StoreDisks.CATALOG)
@@ -55,7 +65,7 @@ record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messages, Ra
     }
 
     /** A log belongs to a node, and a catalog that has applied some of it to that log. */
-    private static void agree(CatalogRecovery.Found catalog, RaftRecovery.Found consensus, Damage damage)
+    private static void agree(CatalogRecovery.Found catalog, RaftRecovery.Found consensus, DamageHandler damage)
             throws DamagedException {
         NodeId owner = consensus.owner();
         Incarnation node = catalog.incarnation();
@@ -78,7 +88,7 @@ record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messages, Ra
      * Messages of a queue that the catalog has never heard of: they have outrun it on their way to the disk, and nobody was
      * told of them, or the catalog has lost something.
      */
-    private static void explain(long queue, SegmentRecovery messages, Damage damage) throws DamagedException {
+    private static void explain(long queue, SegmentRecovery messages, DamageHandler damage) throws DamagedException {
         Watermark first = messages.log().index().firstPlace(queue);
         if (first != null && first.compareTo(messages.flushed()) < 0) {
             damage.in(StoreDisks.MESSAGES)

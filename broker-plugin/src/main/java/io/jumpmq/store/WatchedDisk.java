@@ -1,5 +1,8 @@
 package io.jumpmq.store;
 
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.FileKey;
+import io.jumpmq.store.messages.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -58,7 +61,7 @@ final class WatchedDisk implements Disk {
     @Override
     public synchronized File open(String name) throws IOException {
         File file = disk.open(name);
-        return Summary.isSummary(name) ? file : watch(file);
+        return SegmentSummary.isSummary(name) ? file : watch(file);
     }
 
     @Override
@@ -70,7 +73,7 @@ final class WatchedDisk implements Disk {
     @Override
     public synchronized void replace(String name, ByteBuffer content) throws IOException {
         disk.replace(name, content);
-        if (!Summary.isSummary(name)) {
+        if (!SegmentSummary.isSummary(name)) {
             keys.put(name, FileKey.of(directory.resolve(name)));
         }
     }

@@ -1,6 +1,6 @@
 package io.jumpmq.app;
 
-import io.jumpmq.management.Node;
+import io.jumpmq.management.node.Node;
 
 /** Gives tests of other packages the management view of an embedded broker. */
 public final class RunningNode {

@@ -3,10 +3,10 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
-import io.jumpmq.broker.MemoryBudget;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;

@@ -1,7 +1,7 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.store.DiskRaftStore;
 import io.jumpmq.store.SimulatedRaftDisk;
+import io.jumpmq.store.raft.DiskRaftStore;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.log.SnapshotChunk;

@@ -21,7 +21,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** The management API that is tested: of an embedded broker, or of a {@link TestedBroker}. */
-final class Api {
+public final class Api {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     /** HTTP/1.1, as nearly everybody's: RabbitMQ answers an offer of HTTP/2 with resets. */
@@ -53,7 +53,7 @@ final class Api {
     }
 
     /** As guest. */
-    static Api asGuest() {
+    public static Api asGuest() {
         return new Api(
                 URI.create(
                         TestedBroker.isGiven()
@@ -63,11 +63,11 @@ final class Api {
                 "guest");
     }
 
-    static Api of(JumpMq broker) {
+    public static Api of(JumpMq broker) {
         return new Api(URI.create("http://127.0.0.1:" + broker.managementPort()), "guest", "guest");
     }
 
-    static boolean isRabbitMq() {
+    public static boolean isRabbitMq() {
         return TestedBroker.isRabbitMq();
     }
 
@@ -75,7 +75,7 @@ final class Api {
         return Embedded.BROKER;
     }
 
-    Api as(String otherUser, String otherPassword) {
+    public Api as(String otherUser, String otherPassword) {
         return new Api(base, otherUser, otherPassword);
     }
 
@@ -83,7 +83,7 @@ final class Api {
         return base;
     }
 
-    static Connection connect(String name) throws Exception {
+    public static Connection connect(String name) throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(TestedBroker.isGiven() ? TestedBroker.uri() : Embedded.BROKER.uri());
         factory.setVirtualHost("/");
@@ -91,18 +91,18 @@ final class Api {
         return factory.newConnection(name);
     }
 
-    static String unique(String what) {
+    public static String unique(String what) {
         return what + "-" + UUID.randomUUID();
     }
 
     /** For a path's segment. */
-    static String encoded(String text) {
+    public static String encoded(String text) {
         return URLEncoder.encode(text, UTF_8).replace("+", "%20");
     }
 
     /** What came back. */
-    record Answer(int status, String text, HttpResponse<byte[]> response) {
-        JsonNode json() {
+    public record Answer(int status, String text, HttpResponse<byte[]> response) {
+        public JsonNode json() {
             try {
                 return text.isEmpty() ? MissingNode.getInstance() : MAPPER.readTree(text);
             } catch (IOException e) {
@@ -110,7 +110,7 @@ final class Api {
             }
         }
 
-        Answer expect(int wanted) {
+        public Answer expect(int wanted) {
             assertThat(status).as("%s: %s", response.request(), text).isEqualTo(wanted);
             return this;
         }
@@ -120,19 +120,19 @@ final class Api {
         }
     }
 
-    Answer get(String path) {
+    public Answer get(String path) {
         return ask("GET", path, null);
     }
 
-    Answer put(String path, String body) {
+    public Answer put(String path, String body) {
         return ask("PUT", path, body);
     }
 
-    Answer post(String path, String body) {
+    public Answer post(String path, String body) {
         return ask("POST", path, body);
     }
 
-    Answer delete(String path) {
+    public Answer delete(String path) {
         return ask("DELETE", path, null);
     }
 
@@ -140,7 +140,7 @@ final class Api {
         return send(method, path, body == null ? new byte[0] : body.getBytes(UTF_8), headers);
     }
 
-    Answer send(String method, String path, byte[] body, String... headers) {
+    public Answer send(String method, String path, byte[] body, String... headers) {
         HttpRequest.Builder request = HttpRequest.newBuilder(base.resolve("/api/" + path))
                 .header(
                         "Authorization",
@@ -185,7 +185,7 @@ final class Api {
         return send(HttpRequest.newBuilder(base.resolve(path)).build());
     }
 
-    static JsonNode json(String text) {
+    public static JsonNode json(String text) {
         try {
             return MAPPER.readTree(text);
         } catch (IOException e) {

@@ -10,6 +10,8 @@ import io.jumpmq.app.EmbeddedCluster;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.app.RunningNode;
 import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.management.http.HttpThreads;
+import io.jumpmq.management.node.Control;
 import io.jumpmq.release.Endpoint;
 import io.jumpmq.release.ReleasedList;
 import io.jumpmq.release.Workload;

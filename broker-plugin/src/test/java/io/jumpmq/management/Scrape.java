@@ -15,7 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Metrics in Prometheus' text format 0.0.4, read line by line; what is no such line is an error. */
-record Scrape(List<Sample> samples, Map<String, String> types) {
+public record Scrape(List<Sample> samples, Map<String, String> types) {
     private static final Pattern SAMPLE =
             Pattern.compile("([a-zA-Z_:][a-zA-Z0-9_:]*)(?:\\{(.*)\\})? ([-+0-9.eEInfNa]+)");
     private static final Pattern LABEL = Pattern.compile("([a-zA-Z_][a-zA-Z0-9_]*)=\"((?:[^\"\\\\]|\\\\.)*)\",?");
@@ -34,7 +34,7 @@ record Scrape(List<Sample> samples, Map<String, String> types) {
         return parse(response.body());
     }
 
-    static Scrape parse(String text) {
+    public static Scrape parse(String text) {
         List<Sample> samples = new ArrayList<>();
         Map<String, String> types = new HashMap<>();
         for (String line : text.split("\n", -1)) {
@@ -82,7 +82,7 @@ record Scrape(List<Sample> samples, Map<String, String> types) {
     }
 
     /** The one value of this name with these labels, among others. */
-    double value(String name, Map<String, String> labels) {
+    public double value(String name, Map<String, String> labels) {
         List<Sample> found = of(name).stream()
                 .filter(sample -> sample.labels.entrySet().containsAll(labels.entrySet()))
                 .toList();

@@ -1,11 +1,11 @@
 package io.jumpmq.simulation;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.MemoryBudget;
 import io.jumpmq.broker.QueuePlacement;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.security.Authenticator;

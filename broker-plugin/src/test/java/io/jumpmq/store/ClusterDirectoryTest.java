@@ -9,7 +9,12 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.EngineCodec;
 import io.jumpmq.session.amqp091.BasicFormat;
-import io.jumpmq.store.StoreInspection.Finding;
+import io.jumpmq.store.catalog.IncarnationFile;
+import io.jumpmq.store.format.DamagedException;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.raft.DiskRaftStore;
+import io.jumpmq.store.repair.StoreInspection;
+import io.jumpmq.store.repair.StoreInspection.Finding;
 import io.jumpmq.value.FieldTable;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.impl.persistence.DefaultRaftTermPersistentStateOrBuilder;
@@ -115,7 +120,7 @@ class ClusterDirectoryTest {
     @Test
     void withoutItsVoteARepairedNodeIsAnotherAndKeepsItsQueues() throws IOException {
         StoreDisks disks = member();
-        NodeId before = Identity.read(disks.catalog()).node();
+        NodeId before = IncarnationFile.read(disks.catalog()).node();
         disks.consensus().delete(Segment.name(1));
         List<Finding> told;
         try (StoreInspection store = StoreInspection.open(() -> {}, disks)) {

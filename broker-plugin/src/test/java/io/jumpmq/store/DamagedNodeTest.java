@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.store.format.DamagedException;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.messages.SegmentSummary;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
@@ -259,7 +262,8 @@ class DamagedNodeTest {
         /** Something is wrong in a segment that is not the last. */
         private void damage() throws IOException {
             List<String> sealed = new ArrayList<>(messageDisk.list());
-            sealed.removeIf(name -> Segment.number(name) <= 0 || !messageDiskHas(Summary.name(Segment.number(name))));
+            sealed.removeIf(
+                    name -> Segment.number(name) <= 0 || !messageDiskHas(SegmentSummary.name(Segment.number(name))));
             if (sealed.isEmpty()) {
                 return;
             }

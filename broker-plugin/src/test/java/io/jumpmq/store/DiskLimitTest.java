@@ -2,7 +2,7 @@ package io.jumpmq.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.Congestion;
+import io.jumpmq.broker.flow.Congestion;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

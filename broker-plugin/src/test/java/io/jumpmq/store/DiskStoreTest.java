@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import io.jumpmq.broker.Congestion;
 import io.jumpmq.broker.DamagedMessage;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.message.Message;
@@ -25,6 +25,12 @@ import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.UnusedReason;
 import io.jumpmq.metrics.StoreFigures;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.store.catalog.JournalRecorder;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.messages.MessageSegments;
+import io.jumpmq.store.messages.MessageSegmentsTest;
+import io.jumpmq.store.messages.SegmentSummary;
+import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.testing.Timeouts;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
@@ -432,7 +438,7 @@ class DiskStoreTest {
         subject.publish(0, 100, SIZE_OF_DAMAGED);
         awaitConfirmed(100);
         subject.store.close(Map.of());
-        assertThat(disk.list()).contains(Segment.name(3), Summary.name(1));
+        assertThat(disk.list()).contains(Segment.name(3), SegmentSummary.name(1));
         flip(number);
     }
 

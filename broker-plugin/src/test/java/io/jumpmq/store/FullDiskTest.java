@@ -2,11 +2,11 @@ package io.jumpmq.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.Congestion;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.AmqpException;

@@ -1,5 +1,7 @@
 package io.jumpmq.store;
 
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.NotWrittenException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,7 +20,7 @@ public final class SimulatedDisk implements Disk {
     private static final int SECTOR = 512;
 
     /** The kinds of calls. */
-    enum Call {
+    public enum Call {
         LIST,
         OPEN,
         READ,
@@ -32,7 +34,7 @@ public final class SimulatedDisk implements Disk {
     }
 
     /** What may go wrong with one. */
-    enum Fault {
+    public enum Fault {
         /** It does nothing and says so. */
         ERROR,
         /** It says that it failed, and has done it. */
@@ -66,7 +68,7 @@ public final class SimulatedDisk implements Disk {
     }
 
     /** Fails with an error at that call that changes something, and ever after. */
-    synchronized void failAfter(int calls) {
+    public synchronized void failAfter(int calls) {
         callsUntilFailure = calls;
     }
 
@@ -76,13 +78,13 @@ public final class SimulatedDisk implements Disk {
     }
 
     /** Something goes wrong with a call of that kind after so many that go well, and perhaps with all later ones. */
-    synchronized void plan(Call call, int calls, Fault fault, boolean forever) {
+    public synchronized void plan(Call call, int calls, Fault fault, boolean forever) {
         planned = new Planned(call, fault, forever);
         callsUntilPlanned = calls;
     }
 
     /** Whether what was planned has gone wrong. */
-    synchronized boolean hasFired() {
+    public synchronized boolean hasFired() {
         return fired;
     }
 
@@ -97,17 +99,17 @@ public final class SimulatedDisk implements Disk {
     }
 
     /** How much more can be allocated. */
-    synchronized void room(long bytes) {
+    public synchronized void room(long bytes) {
         room = bytes;
     }
 
     /** How many calls have changed something. */
-    synchronized int changes() {
+    public synchronized int changes() {
         return changes;
     }
 
     /** The disk as it is found after a power loss in this moment. */
-    synchronized SimulatedDisk crash(SplittableRandom random) {
+    public synchronized SimulatedDisk crash(SplittableRandom random) {
         SimulatedDisk after = new SimulatedDisk();
         files.forEach((name, content) -> {
             SparseBytes found = content.durable.copy();
@@ -132,7 +134,7 @@ public final class SimulatedDisk implements Disk {
         return after;
     }
 
-    synchronized byte[] content(String name) {
+    public synchronized byte[] content(String name) {
         return content(name, files.get(name)).now.array();
     }
 

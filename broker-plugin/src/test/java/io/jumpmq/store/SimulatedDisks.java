@@ -8,6 +8,11 @@ import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.Simulation;
+import io.jumpmq.store.catalog.IncarnationFile;
+import io.jumpmq.store.messages.MessageSegments;
+import io.jumpmq.store.messages.MessageSegmentsTest;
+import io.jumpmq.store.messages.SlotReader;
+import io.jumpmq.store.raft.DiskRaftStore;
 import io.microraft.persistence.RaftStoreSerializer;
 import java.io.IOException;
 import java.util.List;
@@ -37,7 +42,7 @@ public final class SimulatedDisks {
     public static SimulatedDisks of(NodeId node) throws IOException {
         SimulatedDisks disks = empty();
         disks.open(Simulation.inOrder(0)).begin(List.of());
-        Identity.create(disks.catalog, new Incarnation(node, 0));
+        IncarnationFile.create(disks.catalog, new Incarnation(node, 0));
         return new SimulatedDisks(disks.catalog.kill(), disks.messages.kill(), disks.consensus.kill());
     }
 

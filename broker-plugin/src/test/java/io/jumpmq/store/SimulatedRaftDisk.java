@@ -1,6 +1,10 @@
 package io.jumpmq.store;
 
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.store.disk.StoreFailure;
+import io.jumpmq.store.format.DamageHandler;
+import io.jumpmq.store.raft.DiskRaftStore;
+import io.jumpmq.store.raft.RaftRecovery;
 import io.microraft.persistence.RaftStoreSerializer;
 import java.io.IOException;
 import java.util.SplittableRandom;
@@ -16,7 +20,7 @@ public final class SimulatedRaftDisk {
 
     /** Starts on what there is. */
     public DiskRaftStore.Opened open(RaftStoreSerializer serializer, Runnable onFailure) throws IOException {
-        RaftRecovery.Found found = RaftRecovery.read(disk, Damage.REFUSED);
+        RaftRecovery.Found found = RaftRecovery.read(disk, DamageHandler.REFUSED);
         return DiskRaftStore.open(
                 disk, () -> {}, new StoreFailure(cause -> onFailure.run()), OWNER, serializer, RESERVE, found);
     }

@@ -10,6 +10,10 @@ import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
+import io.jumpmq.store.catalog.JournalRecorder;
+import io.jumpmq.store.raft.DiskRaftStore;
+import io.jumpmq.store.writer.StoreWriter;
+import io.jumpmq.store.writer.WriteResult;
 import io.microraft.persistence.RaftStoreSerializer;
 import java.io.IOException;
 import java.time.Duration;
@@ -156,7 +160,7 @@ public final class SimulatedStore implements NodeStorage {
     }
 
     private boolean flush() {
-        Written written = store.flusher.poll();
+        WriteResult written = store.flusher.poll();
         if (written == null) {
             return false;
         }
@@ -232,7 +236,7 @@ public final class SimulatedStore implements NodeStorage {
         while (!broken && store.writer.writeRound() != StoreWriter.Next.STOP) {
             workers.get(simulation.pick(workers.size())).step();
         }
-        Written last = store.flusher.poll();
+        WriteResult last = store.flusher.poll();
         if (last != null) {
             store.flusher.flushRound(last);
         }

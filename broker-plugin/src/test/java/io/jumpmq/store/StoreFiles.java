@@ -4,7 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.session.amqp091.BasicFormat;
-import io.jumpmq.store.StoreInspection.Report;
+import io.jumpmq.store.format.DamageHandler;
+import io.jumpmq.store.format.DamagedException;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.format.Watermark;
+import io.jumpmq.store.messages.MessageIndex;
+import io.jumpmq.store.messages.MessageSegments;
+import io.jumpmq.store.messages.MessageSegmentsTest;
+import io.jumpmq.store.messages.QueueIndex;
+import io.jumpmq.store.messages.SlotReader;
+import io.jumpmq.store.repair.StoreInspection;
+import io.jumpmq.store.repair.StoreInspection.Report;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -16,12 +26,12 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /** The files of a store that no server uses, to be damaged. */
-record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
-    StoreFiles copy() {
+public record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
+    public StoreFiles copy() {
         return new StoreFiles(catalog.kill(), messages.kill());
     }
 
-    StoreDisks disks() {
+    public StoreDisks disks() {
         return new StoreDisks(catalog, messages, new SimulatedDisk());
     }
 
@@ -29,27 +39,27 @@ record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
         return path.startsWith("catalog/") ? catalog : messages;
     }
 
-    List<String> all() throws IOException {
+    public List<String> all() throws IOException {
         List<String> all = new ArrayList<>();
         catalog.list().forEach(name -> all.add("catalog/" + name));
         messages.list().forEach(name -> all.add("messages/" + name));
         return all;
     }
 
-    byte[] content(String path) {
+    public byte[] content(String path) {
         return of(path).content(name(path));
     }
 
-    void replace(String path, byte[] content) throws IOException {
+    public void replace(String path, byte[] content) throws IOException {
         of(path).replace(name(path), ByteBuffer.wrap(content));
     }
 
-    void delete(String path) throws IOException {
+    public void delete(String path) throws IOException {
         of(path).delete(name(path));
     }
 
     /** Does one thing to one file; says what. */
-    String damage(SplittableRandom random) throws IOException {
+    public String damage(SplittableRandom random) throws IOException {
         List<String> all = all();
         String path = all.get(random.nextInt(all.size()));
         byte[] content = content(path).clone();
@@ -76,7 +86,7 @@ record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
         return path + " flipped at " + at;
     }
 
-    Report check() throws IOException {
+    public Report check() throws IOException {
         try (StoreInspection store = StoreInspection.open(() -> {}, disks())) {
             return store.check();
         }
@@ -85,7 +95,7 @@ record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
     /** What a start finds: by queue, position and whether it can be read; without what was never vouched for. */
     private Set<String> found(Watermark vouchedFor) throws IOException {
         StoreRecovery found = StoreRecovery.read(
-                disks(), MessageSegmentsTest.supply(messages), SimulatedStore.SEGMENT, Damage.REFUSED);
+                disks(), MessageSegmentsTest.supply(messages), SimulatedStore.SEGMENT, DamageHandler.REFUSED);
         Set<String> all = new TreeSet<>();
         MessageSegments log = found.messages().log();
         for (long queue : found.catalog().queues()) {

@@ -1,5 +1,11 @@
 package io.jumpmq.store;
 
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.FileDisk;
+import io.jumpmq.store.format.Manifest;
+import io.jumpmq.store.format.Records;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.format.SegmentScan;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

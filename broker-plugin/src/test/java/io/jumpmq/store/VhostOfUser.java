@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Whatever a user asks for, he gets a virtual host. There is no catalog in which it would be. */
-class VhostOfUser implements CatalogLog.Machine {
+public class VhostOfUser implements CatalogLog.Machine {
     @Override
     public CatalogLog.Decision decide(CatalogLog.Batch batch) {
         List<Change> changes = List.of(new Change.VhostCreated(batch.user(), "", Set.of()));

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.util.RawValue;
 import io.jumpmq.cli.http.ManagementClient;
-import io.jumpmq.management.Definitions;
+import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;

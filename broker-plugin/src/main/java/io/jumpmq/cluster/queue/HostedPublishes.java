@@ -3,7 +3,7 @@ package io.jumpmq.cluster.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.Congestion;
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;

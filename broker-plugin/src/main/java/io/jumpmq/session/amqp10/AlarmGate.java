@@ -1,6 +1,6 @@
 package io.jumpmq.session.amqp10;
 
-import io.jumpmq.broker.ConnectionMemory;
+import io.jumpmq.broker.flow.ConnectionMemory;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.session.PublisherFlow;

@@ -6,11 +6,11 @@ import static org.awaitility.Durations.ONE_MINUTE;
 
 import io.jumpmq.app.ClusterSockets;
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.MemoryBudget;
 import io.jumpmq.broker.MessageStore;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.VolatileCatalogLog;
 import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.message.Message;

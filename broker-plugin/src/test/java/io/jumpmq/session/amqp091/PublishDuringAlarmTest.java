@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
-import io.jumpmq.broker.ConnectionMemory;
+import io.jumpmq.broker.flow.ConnectionMemory;
 import io.jumpmq.session.ConnectionSettings;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

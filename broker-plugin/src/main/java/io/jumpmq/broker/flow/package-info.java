@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.broker.flow;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,105 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Control;
+import io.jumpmq.management.node.Node;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** {@code /cluster}: who belongs together, who leads, and who is to go. */
+public final class ClusterResources {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+
+    private final Node node;
+    private final Cluster cluster;
+    private final Control control;
+
+    public ClusterResources(Node node, Control control) {
+        this.node = node;
+        this.control = control;
+        this.cluster = node.cluster();
+    }
+
+    public void addTo(Routes routes) {
+        routes.get("/cluster", call -> {
+                    call.requireMonitor();
+                    return Answer.of(status());
+                })
+                .get("/cluster/nodes/{name}/belongings", this::belongings)
+                .delete("/cluster/nodes/{name}", this::forget)
+                .put("/cluster/leader", Call::requireAdministrator, this::transfer);
+    }
+
+    private Map<String, Object> status() {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("name", node.clusterName());
+        map.put("node", node.name());
+        map.put("quorum", cluster.hasQuorum());
+        List<MemberState> members = cluster.members();
+        map.put("voting_note", VotingNote.of(members));
+        map.put("nodes", members.stream().map(ClusterDocuments::member).toList());
+        map.put("links", ClusterDocuments.links(node));
+        map.put("moves", HomeResources.moves(node));
+        return map;
+    }
+
+    private Answer belongings(Call call) {
+        call.requireMonitor();
+        NodeId home = ClusterDocuments.named(cluster, call.at("name")).member().id();
+        Map<String, Object> map = Call.await(node.broker().look(catalog -> new NodeRemovalImpact(home).in(catalog)));
+        List<MemberState> others = cluster.members().stream()
+                .filter(state -> !state.member().id().equals(home))
+                .toList();
+        map.put("voting_note", VotingNote.of(others));
+        return Answer.of(map);
+    }
+
+    private Answer forget(Call call) {
+        call.requireAdministrator();
+        MemberState state = ClusterDocuments.named(cluster, call.at("name"));
+        Member gone = state.member();
+        if (state.isReachable() && !gone.id().equals(cluster.self())) {
+            throw HttpError.badRequest(
+                    "node '" + gone.name()
+                            + "' is up, and would go on serving clients by what it knows: have it leave ('jumpmq cluster leave', asked of it), or stop it first");
+        }
+        if (gone.id().equals(cluster.self())) {
+            requireNoMoves();
+        }
+        LOG.info("user '{}' has the cluster forget node '{}'", call.user().name(), gone.name());
+        Call.await(cluster.forget(gone.id()));
+        if (gone.id().equals(cluster.self())) {
+            control.stop();
+        }
+        return Answer.done();
+    }
+
+    private void requireNoMoves() {
+        new NodeRemovalImpact(cluster.self())
+                .moving(node.broker().catalog())
+                .findAny()
+                .ifPresent(queue -> {
+                    throw HttpError.badRequest(
+                            queue
+                                    + " is moving, and would lose the messages that are on this node: wait until 'jumpmq cluster status' no longer lists it");
+                });
+    }
+
+    private Answer transfer(Call call) {
+        Call.await(cluster.transferLeadership(
+                ClusterDocuments.named(cluster, call.json().requiredText("name"))
+                        .member()
+                        .id()));
+        return Answer.done();
+    }
+}

@@ -1,0 +1,118 @@
+package io.jumpmq.management.api;
+
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Adds up what several nodes have counted. */
+final class ClusterTotals {
+    /** When a sample was taken: not to be added. */
+    private static final String TIMESTAMP = "timestamp";
+
+    /** What of a document is counted, by each node for itself. */
+    private static final Set<String> COUNTED = Set.of(
+            "message_stats",
+            "messages",
+            "messages_ready",
+            "messages_unacknowledged",
+            "recv_oct",
+            "send_oct",
+            "cluster_state");
+
+    private static final String DETAILS = "_details";
+
+    private ClusterTotals() {}
+
+    /** The first node's document that there is, with what all have counted. */
+    static Map<String, @Nullable Object> ofDocuments(List<ScatterGather.Part> parts) {
+        Map<String, @Nullable Object> sum = new LinkedHashMap<>();
+        for (ScatterGather.Part part : parts) {
+            add(sum, Listing.map(part.document()));
+        }
+        return sum;
+    }
+
+    private static void add(Map<String, @Nullable Object> sum, Map<String, @Nullable Object> other) {
+        if (sum.isEmpty()) {
+            sum.putAll(other);
+            return;
+        }
+        other.forEach((name, value) -> {
+            if (COUNTED.contains(name.endsWith(DETAILS) ? name.substring(0, name.length() - DETAILS.length()) : name)) {
+                sum.put(name, of(sum.get(name), value));
+            }
+        });
+    }
+
+    /** As {@link #ofDocuments}, for each thing of a list; {@code key} names the fields that tell things apart. */
+    static ScatterGather.Part ofThings(List<ScatterGather.Part> parts, List<String> key) {
+        List<ScatterGather.Part> told =
+                parts.stream().filter(part -> part.document() != null).toList();
+        Map<String, @Nullable Object> page =
+                new LinkedHashMap<>(Listing.map(told.get(0).document()));
+        Map<List<String>, Map<String, @Nullable Object>> sums = new LinkedHashMap<>();
+        Listing.maps(page.get("items")).forEach(item -> sums.put(name(item, key), new LinkedHashMap<>(item)));
+        for (ScatterGather.Part part : told.subList(1, told.size())) {
+            for (Map<String, @Nullable Object> item :
+                    Listing.maps(Listing.map(part.document()).get("items"))) {
+                Map<String, @Nullable Object> sum = sums.get(name(item, key));
+                if (sum != null) {
+                    add(sum, item);
+                }
+            }
+        }
+        page.put("items", new ArrayList<>(sums.values()));
+        return new ScatterGather.Part(told.get(0).from(), page);
+    }
+
+    private static List<String> name(Map<String, @Nullable Object> item, List<String> key) {
+        return key.stream().map(field -> String.valueOf(item.get(field))).toList();
+    }
+
+    /**
+     * Two documents as one: numbers are added, also those within; samples one by one, from the newest on. Of what has no sum, the first
+     * document's counts.
+     */
+    static @Nullable Object of(@Nullable Object a, @Nullable Object b) {
+        if (a == null || b == null) {
+            return a == null ? b : a;
+        } else if (a instanceof Map<?, ?> one && b instanceof Map<?, ?> other) {
+            return ofMaps(one, other);
+        } else if (a instanceof List<?> one && b instanceof List<?> other) {
+            return ofLists(one, other);
+        }
+        return a instanceof Number one && b instanceof Number other ? ofNumbers(one, other) : a;
+    }
+
+    private static Map<Object, @Nullable Object> ofMaps(Map<?, ?> one, Map<?, ?> other) {
+        Map<Object, @Nullable Object> sum = new LinkedHashMap<>(one);
+        other.forEach((name, value) -> {
+            if (!name.equals(TIMESTAMP)) {
+                sum.put(name, of(sum.get(name), value));
+            }
+        });
+        return sum;
+    }
+
+    private static List<@Nullable Object> ofLists(List<?> one, List<?> other) {
+        List<@Nullable Object> sum = new ArrayList<>(one);
+        for (int i = 0; i < Math.min(one.size(), other.size()); i++) {
+            sum.set(i, of(one.get(i), other.get(i)));
+        }
+        return sum;
+    }
+
+    private static Number ofNumbers(Number one, Number other) {
+        return isWhole(one) && isWhole(other)
+                ? (Number) (one.longValue() + other.longValue())
+                : new BigDecimal(one.toString()).add(new BigDecimal(other.toString()));
+    }
+
+    private static boolean isWhole(Number number) {
+        return number instanceof Long || number instanceof Integer;
+    }
+}

@@ -1,0 +1,264 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.broker.Load;
+import io.jumpmq.broker.OperatorChannel;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.security.Permission;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks for probes: 200 when all is well, 503 and the reason when not. They wait for nothing, and for no other request, but for
+ * the one that publishes.
+ */
+public final class HealthResources {
+    private static final String ALIVENESS = "aliveness-test";
+
+    private final Node node;
+    private final OperatorChannel channel;
+
+    public HealthResources(Node node, OperatorChannel channel) {
+        this.node = node;
+        this.channel = channel;
+    }
+
+    public void addTo(Routes routes) {
+        routes.check("/health/checks/alarms", call -> alarms(ofAllNodes()))
+                .check("/health/checks/local-alarms", call -> alarms(ofThisNode()))
+                .check("/health/checks/virtual-hosts", call -> Answer.of(ok()))
+                .check("/health/checks/certificate-expiration/{within}/{unit}", this::certificates)
+                .check(
+                        "/health/checks/node-is-mirror-sync-critical",
+                        call -> node.cluster().members().size() == 1 ? singleNode() : Answer.of(ok()))
+                .check("/health/checks/node-is-quorum-critical", call -> quorum())
+                .check("/health/checks/is-in-service", call -> inService())
+                .check("/health/checks/ready-to-serve-clients", call -> inService())
+                .check("/health/checks/damaged-messages", call -> damagedMessages())
+                .check("/health/checks/port-listener/{port}", this::port)
+                .check("/health/checks/protocol-listener/{protocol}", this::protocol)
+                .check("/healthchecks/node", call -> alarms(ofThisNode()))
+                .check("/healthchecks/node/{name}", call -> {
+                    if (!call.at("name").equals(node.name())) {
+                        throw HttpError.notFound();
+                    }
+                    return alarms(ofThisNode());
+                })
+                .get("/aliveness-test/{vhost}", this::aliveness);
+    }
+
+    private static Map<String, Object> ok() {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("status", "ok");
+        return map;
+    }
+
+    private static Map<String, Object> failed(String reason) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("status", "failed");
+        map.put("reason", reason);
+        return map;
+    }
+
+    private Answer inService() {
+        String whyNot = node.availability().whyNot();
+        return whyNot.isEmpty() ? Answer.of(ok()) : Answer.unhealthy(failed(whyNot));
+    }
+
+    private static Answer singleNode() {
+        Map<String, Object> map = ok();
+        map.put("reason", "single node cluster");
+        return Answer.of(map);
+    }
+
+    /** Whether the others can still agree on changes when this node stops. */
+    private Answer quorum() {
+        List<MemberState> members = node.cluster().members();
+        if (members.size() == 1) {
+            return singleNode();
+        }
+        List<MemberState> voters = members.stream()
+                .filter(member -> member.role() != MemberState.Role.LEARNER)
+                .toList();
+        long left = voters.stream()
+                .filter(member -> member.isReachable()
+                        && !member.member().id().equals(node.cluster().self()))
+                .count();
+        if (left > voters.size() / 2) {
+            return Answer.of(ok());
+        }
+        Map<String, Object> map = failed("Too few nodes would be left to agree on changes if this one were stopped: "
+                + left + " of " + voters.size() + " voters");
+        map.put("queues", List.of());
+        return Answer.unhealthy(map);
+    }
+
+    private List<Map<String, String>> ofThisNode() {
+        return describe(node.name(), node.broker().alarms());
+    }
+
+    /** As far as this one has heard: a probe does not wait for others. */
+    private List<Map<String, String>> ofAllNodes() {
+        List<Map<String, String>> all = new ArrayList<>(ofThisNode());
+        Map<NodeId, Load> others = node.broker().others();
+        for (MemberState member : node.cluster().members()) {
+            Load load = others.getOrDefault(member.member().id(), Load.NONE);
+            all.addAll(describe(member.member().name(), load.alarms()));
+        }
+        return all;
+    }
+
+    private static List<Map<String, String>> describe(String name, Set<Congestion> alarms) {
+        return alarms.stream()
+                .map(alarm -> Map.of("node", name, "resource", NodeResources.resource(alarm)))
+                .toList();
+    }
+
+    private static Answer alarms(List<Map<String, String>> alarms) {
+        if (alarms.isEmpty()) {
+            return Answer.of(ok());
+        }
+        Map<String, Object> map = failed("There are alarms in effect in the cluster");
+        map.put("alarms", alarms);
+        return Answer.unhealthy(map);
+    }
+
+    /** RabbitMQ has no such check: it does not know. */
+    private Answer damagedMessages() {
+        List<DamagedMessage> damaged = node.broker().damagedMessages();
+        if (damaged.isEmpty()) {
+            return Answer.of(ok());
+        }
+        Map<Long, QueueRecord> queues = new HashMap<>();
+        for (VirtualHost vhost : node.broker().catalog().vhosts()) {
+            vhost.queues().forEach(queue -> queues.put(queue.id(), queue));
+        }
+        Map<String, Object> map = failed(
+                "Messages cannot be read any more and are not delivered; their bytes are kept until their queue is"
+                        + " purged or deleted");
+        map.put("count", node.broker().storeFigures().damagedMessages());
+        map.put(
+                "messages",
+                damaged.stream()
+                        .map(message -> describe(message, queues.get(message.queue())))
+                        .toList());
+        return Answer.unhealthy(map);
+    }
+
+    private static Map<String, Object> describe(DamagedMessage message, @Nullable QueueRecord queue) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        if (queue != null) {
+            map.put("vhost", queue.vhost());
+            map.put("queue", queue.name());
+        }
+        map.put("queue_id", message.queue());
+        map.put("position", message.position());
+        map.put("file", message.file());
+        map.put("offset", message.offset());
+        return map;
+    }
+
+    private Answer certificates(Call call) {
+        List<Map<String, @Nullable Object>> expiring = new CertificateExpiration(
+                        node.name(), call.at("within"), call.at("unit"), Instant.now())
+                .among(node.listeners().get());
+        if (expiring.isEmpty()) {
+            return Answer.of(ok());
+        }
+        Map<String, Object> map = failed("Certificates expiring");
+        map.put("expired", expiring);
+        return Answer.unhealthy(map);
+    }
+
+    private Answer port(Call call) {
+        int port;
+        try {
+            port = Integer.parseInt(call.at("port"));
+        } catch (NumberFormatException e) {
+            throw HttpError.badRequest("a port is a number, not '" + call.at("port") + "'");
+        }
+        if (listens(listener -> listener.port() == port)) {
+            Map<String, Object> map = ok();
+            map.put("port", port);
+            return Answer.of(map);
+        }
+        Map<String, Object> map = failed("No active listener");
+        map.put("missing", port);
+        map.put(
+                "ports",
+                node.listeners().get().stream().map(Node.Listener::port).toList());
+        return Answer.unhealthy(map);
+    }
+
+    private Answer protocol(Call call) {
+        String wanted = call.at("protocol");
+        String protocol = switch (wanted) {
+            case "amqp091", "amqp0.9.1", "amqp" -> "amqp";
+            case "amqps", "amqp091s" -> "amqp/ssl";
+            default -> wanted;
+        };
+        if (listens(listener -> listener.protocol().equals(protocol))) {
+            Map<String, Object> map = ok();
+            map.put("protocol", protocol);
+            return Answer.of(map);
+        }
+        Map<String, Object> map = failed("No active listener");
+        map.put("missing", wanted);
+        map.put(
+                "protocols",
+                node.listeners().get().stream()
+                        .map(Node.Listener::protocol)
+                        .distinct()
+                        .toList());
+        return Answer.unhealthy(map);
+    }
+
+    private boolean listens(Predicate<Node.Listener> which) {
+        return node.listeners().get().stream().anyMatch(which);
+    }
+
+    /** Declares a queue, publishes to it and fetches from it, as RabbitMQ's does; the queue stays. */
+    private Answer aliveness(Call call) {
+        VirtualHost vhost = call.vhost();
+        call.require(vhost, Permission.Operation.CONFIGURE, "queue", ALIVENESS);
+        call.require(vhost, Permission.Operation.READ, "queue", ALIVENESS);
+        call.require(vhost, Permission.Operation.WRITE, "exchange", "amq.default");
+        call.carryOut(new Command.DeclareQueue(
+                vhost.name(), ALIVENESS, false, false, false, FieldTable.EMPTY, call.operator()));
+        ExchangeRecord exchange = vhost.requireExchange(VirtualHost.DEFAULT_EXCHANGE);
+        QueueRecord queue = vhost.requireQueue(ALIVENESS);
+        Message message = node.format()
+                .message(
+                        "",
+                        ALIVENESS.getBytes(StandardCharsets.UTF_8),
+                        MessageProperties.NONE,
+                        "test_message".getBytes(StandardCharsets.UTF_8));
+        String user = call.user().name();
+        Call.await(channel.probe(vhost, exchange, message, user));
+        List<OperatorChannel.Got> got = Call.await(channel.get(vhost, queue, 1, Settlement.ACK, user));
+        return got.isEmpty() ? Answer.unhealthy(failed("the test message did not come back")) : Answer.of(ok());
+    }
+}

@@ -1,0 +1,91 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueMove;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingState;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What goes with a node that the others forget: queues at home there, the bindings that lead to them, their shares of rings. */
+record NodeRemovalImpact(NodeId home) {
+    /** So many queues are told by their names. */
+    private static final int MAX_SHOWN = 1_000;
+
+    /** On the catalog's loop. */
+    Map<String, Object> in(Catalog catalog) {
+        List<Map<String, Object>> queues = new ArrayList<>();
+        List<Map<String, Object>> rings = new ArrayList<>();
+        long bindings = 0;
+        for (VirtualHost vhost : catalog.vhosts()) {
+            vhost.queues().stream().filter(this::has).forEach(queue -> queues.add(named(queue)));
+            bindings += catalog.bindings(vhost).stream()
+                    .filter(binding ->
+                            binding.kind() == DestinationKind.QUEUE && has(vhost.queue(binding.destination())))
+                    .count();
+            for (ExchangeRecord exchange : vhost.exchanges()) {
+                if (exchange.router() instanceof ConsistentHashRouter router) {
+                    addShare(rings, exchange, router.state());
+                }
+            }
+        }
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put(
+                "moving_queues",
+                moving(catalog).limit(MAX_SHOWN).map(NodeRemovalImpact::named).toList());
+        map.put("queue_count", queues.size());
+        map.put("binding_count", bindings);
+        map.put("rings", rings);
+        map.put("queues", queues.subList(0, Math.min(queues.size(), MAX_SHOWN)));
+        return map;
+    }
+
+    /** Those that move to it or from it. They stay, without the messages that are there. */
+    Stream<QueueRecord> moving(Catalog catalog) {
+        return catalog.vhosts().stream()
+                .flatMap(vhost -> vhost.queues().stream())
+                .filter(this::movesHereOrAway);
+    }
+
+    private boolean movesHereOrAway(QueueRecord queue) {
+        QueueMove move = queue.move();
+        return move != null
+                && (queue.home().node().equals(home)
+                        || move.from().node().node().equals(home));
+    }
+
+    private static Map<String, Object> named(QueueRecord queue) {
+        return Map.of("vhost", queue.vhost(), "name", queue.name());
+    }
+
+    private boolean has(@Nullable Destination destination) {
+        return destination instanceof QueueRecord queue
+                && queue.move() == null
+                && queue.home().node().equals(home);
+    }
+
+    private void addShare(List<Map<String, Object>> rings, ExchangeRecord exchange, RingState<RingMember> state) {
+        int buckets = state.weights().entrySet().stream()
+                .filter(entry -> has(entry.getKey().destination()))
+                .mapToInt(Map.Entry::getValue)
+                .sum();
+        if (buckets > 0) {
+            Map<String, Object> ring = new LinkedHashMap<>();
+            ring.put("vhost", exchange.vhost());
+            ring.put("exchange", exchange.name());
+            ring.put("share", RingDocuments.share(buckets, state));
+            rings.add(ring);
+        }
+    }
+}

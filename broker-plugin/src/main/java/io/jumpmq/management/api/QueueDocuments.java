@@ -1,0 +1,171 @@
+package io.jumpmq.management.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.OperatorChannel;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.QueueStat;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Json;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.management.stats.SampleRanges;
+import io.jumpmq.management.stats.Statistics;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Queues as operators see them, with their figures: each is told by the node that runs it. */
+public final class QueueDocuments {
+    private static final String DOCUMENTS = "queues";
+
+    private final Node node;
+    private final ScatterGather gathering;
+    private final Statistics statistics;
+    private final OperatorChannel channel;
+    private final Function<Call, Answer> consumers;
+
+    public QueueDocuments(Node node, ScatterGather gathering, Statistics statistics, OperatorChannel channel) {
+        this.node = node;
+        this.gathering = gathering;
+        this.statistics = statistics;
+        this.channel = channel;
+        this.consumers = gathering.list("consumers of a queue", this::consumersHere, "consumer_tag");
+        gathering.part(DOCUMENTS, call -> Answer.of(here(call, asked(call))));
+    }
+
+    /** In the order given. Of those whose nodes do not answer there is what the catalog knows, and that they are down. */
+    List<Map<String, @Nullable Object>> of(Call call, List<QueueRecord> queues) {
+        Map<NodeId, Call> questions = new HashMap<>();
+        queues.stream()
+                .filter(queue -> !node.broker().runs(queue))
+                .collect(Collectors.groupingBy(
+                        queue -> queue.home().node(), Collectors.mapping(QueueDocuments::name, Collectors.toList())))
+                .forEach((home, names) -> questions.put(home, call.with(Json.write(Map.of(DOCUMENTS, names)))));
+        Map<List<?>, Map<String, @Nullable Object>> told = new HashMap<>();
+        gathering
+                .ask(DOCUMENTS, questions)
+                .values()
+                .forEach(answer -> Listing.maps(answer)
+                        .forEach(document -> told.put(
+                                List.of(String.valueOf(document.get("vhost")), String.valueOf(document.get("name"))),
+                                document)));
+        List<QueueRecord> left =
+                queues.stream().filter(queue -> !told.containsKey(name(queue))).toList();
+        List<Map<String, @Nullable Object>> own = here(call, left);
+        for (int i = 0; i < left.size(); i++) {
+            told.put(name(left.get(i)), own.get(i));
+        }
+        return queues.stream()
+                .map(queue -> withLag(queue, told.getOrDefault(name(queue), Map.of())))
+                .toList();
+    }
+
+    /** Of a queue elsewhere, what this node's publishers have sent there and wait to hear of. */
+    private static Map<String, @Nullable Object> withLag(QueueRecord queue, Map<String, @Nullable Object> document) {
+        if (queue.port().isHere()) {
+            return document;
+        }
+        Map<String, @Nullable Object> map = new LinkedHashMap<>(document);
+        map.put("lag", ClusterDocuments.lag(queue.port().lag()));
+        return map;
+    }
+
+    private static List<String> name(QueueRecord queue) {
+        return List.of(queue.vhost(), queue.name());
+    }
+
+    /** Those that another node asks for. */
+    private List<QueueRecord> asked(Call call) {
+        List<QueueRecord> queues = new ArrayList<>();
+        for (JsonNode name : call.json().node().path(DOCUMENTS)) {
+            VirtualHost vhost = node.broker().catalog().vhost(name.path(0).asText());
+            QueueRecord queue = vhost == null ? null : vhost.queue(name.path(1).asText());
+            if (queue != null && node.broker().runs(queue)) {
+                queues.add(queue);
+            }
+        }
+        return queues;
+    }
+
+    private List<Map<String, @Nullable Object>> here(Call call, List<QueueRecord> queues) {
+        SampleRanges ranges = SampleRanges.of(call);
+        Map<Long, QueueStat> stats = Call.await(channel.stat(queues));
+        return queues.stream()
+                .map(queue -> document(queue, stats.get(queue.id()), ranges))
+                .toList();
+    }
+
+    /** The consumers of the queue that a call is about, on whatever nodes they are connected. */
+    @Nullable Object consumers(Call call) {
+        return consumers.apply(call.withoutQuery()).document();
+    }
+
+    private Answer consumersHere(Call call) {
+        QueueRecord queue = call.visibleVhost().queue(call.at("name"));
+        return Answer.of(queue == null ? List.of() : ConnectionResources.consumersOf(queue, statistics.connections()));
+    }
+
+    private Map<String, @Nullable Object> document(QueueRecord queue, @Nullable QueueStat stat, SampleRanges ranges) {
+        QueueFigures figures = queue.port().figures();
+        Map<String, @Nullable Object> map = Documents.queue(queue);
+        map.put("exclusive", queue.isExclusive());
+        map.put("type", queue.settings().quorum() ? "quorum" : "classic");
+        String home = HomeResources.name(node, queue.home().node());
+        map.put("node", home);
+        if (queue.settings().quorum()) {
+            map.put("leader", home);
+            map.put("members", List.of(home));
+            map.put("online", stat == null ? List.of() : List.of(home));
+        }
+        map.put("state", stat == null ? "down" : figures.stopped() ? "stopped" : "running");
+        map.put("damaged_messages", node.broker().damagedMessages(queue.site().id()));
+        Map<String, @Nullable Object> move = HomeResources.move(node, queue);
+        if (move != null) {
+            map.put("move", move);
+        }
+        Long idleSince = statistics.idleSince(queue);
+        if (idleSince != null) {
+            map.put("idle_since", Documents.time(idleSince));
+        }
+        map.put("head_message_timestamp", stat == null ? null : stat.headTimestamp());
+        map.put("consumers", figures.consumers());
+        map.put("consumer_utilisation", figures.consumers() == 0 ? 0 : 1);
+        map.put("consumer_capacity", figures.consumers() == 0 ? 0 : 1);
+        map.put("exclusive_consumer_tag", null);
+        map.put("single_active_consumer_tag", queue.settings().singleActiveConsumer() ? figures.activeTag() : null);
+        Documents.policies(map, queue.policy());
+        map.put("memory", figures.heldBytes() + (long) held(figures) * Message.OVERHEAD_BYTES);
+        map.put("message_bytes", figures.readyBytes() + figures.unacknowledgedBytes() + figures.deadBytes());
+        if (queue.settings().quorum()) {
+            map.put("messages_dlx", figures.dead());
+            map.put("message_bytes_dlx", figures.deadBytes());
+        }
+        map.put("message_bytes_ready", figures.readyBytes());
+        map.put("message_bytes_unacknowledged", figures.unacknowledgedBytes());
+        map.put("message_bytes_ram", figures.heldBytes());
+        map.put("message_bytes_persistent", figures.persistentBytes());
+        map.put(
+                "message_bytes_paged_out",
+                Math.max(0, figures.readyBytes() + figures.unacknowledgedBytes() - figures.heldBytes()));
+        map.put("messages_ram", held(figures));
+        map.put("messages_ready_ram", Math.max(0, held(figures) - figures.unacknowledged()));
+        map.put("messages_unacknowledged_ram", figures.unacknowledged());
+        map.put("messages_paged_out", figures.pagedOut());
+        map.put("messages_persistent", figures.persistent());
+        statistics.describe(map, queue, figures, ranges);
+        return map;
+    }
+
+    private static int held(QueueFigures figures) {
+        return Math.max(0, figures.ready() + figures.unacknowledged() - figures.pagedOut());
+    }
+}

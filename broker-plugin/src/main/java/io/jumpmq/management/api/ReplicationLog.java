@@ -1,0 +1,54 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.BrokerListener;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.management.node.Node;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Warns of new queues and policies that ask for replicas which they do not get. */
+public final class ReplicationLog implements BrokerListener {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.replication");
+    private static final int MAX_QUEUES_A_MINUTE = 10;
+
+    private final Node node;
+    private long minuteEndNanos = System.nanoTime();
+    private int logged;
+
+    /** For the queues whose home is this node. */
+    public ReplicationLog(Node node) {
+        this.node = node;
+    }
+
+    /** Follows a command that was carried out. Any thread. */
+    static void carriedOut(Command command) {
+        if (command instanceof Command.SetPolicy set) {
+            MissingReplicas.of(set.policy())
+                    .ifPresent(warning -> LOG.warn(
+                            "policy '{}' in vhost '{}': {}", set.policy().name(), set.vhost(), warning));
+        }
+    }
+
+    @Override
+    public void queueDeclared(QueueRecord queue) {
+        if (queue.home().node().equals(node.cluster().self())) {
+            int nodes = node.broker().catalog().cluster().members().size();
+            MissingReplicas.of(queue.arguments(), nodes).ifPresent(warning -> log(queue, warning));
+        }
+    }
+
+    private void log(QueueRecord queue, String warning) {
+        long now = System.nanoTime();
+        if (now - minuteEndNanos >= 0) {
+            minuteEndNanos = now + TimeUnit.MINUTES.toNanos(1);
+            logged = 0;
+        }
+        if (logged < MAX_QUEUES_A_MINUTE) {
+            boolean last = ++logged == MAX_QUEUES_A_MINUTE;
+            LOG.warn(
+                    "{}: {}{}", queue, warning, last ? " (further such queues are not logged for up to a minute)" : "");
+        }
+    }
+}

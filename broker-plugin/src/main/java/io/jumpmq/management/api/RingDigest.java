@@ -1,0 +1,39 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.ring.RingState;
+import java.util.HexFormat;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** All rings of a node in one digest: nodes that route every key alike have the same. Any thread. */
+final class RingDigest {
+    /** To read a large ring takes a while, and most are as they were the last time. */
+    private IdentityHashMap<RingState<RingMember>, Long> known = new IdentityHashMap<>();
+
+    synchronized Map<String, Object> of(Catalog catalog) {
+        IdentityHashMap<RingState<RingMember>, Long> digests = new IdentityHashMap<>();
+        int count = 0;
+        long sum = 0; // Does not depend on the order of exchanges.
+        for (VirtualHost vhost : catalog.vhosts()) {
+            for (ExchangeRecord exchange : vhost.exchanges()) {
+                if (exchange.router() instanceof ConsistentHashRouter router) {
+                    RingState<RingMember> state = router.state();
+                    long digest = known.computeIfAbsent(state, Rings::digest);
+                    digests.put(state, digest);
+                    // An odd factor loses no bits.
+                    sum += digest * (2L * List.of(vhost.name(), exchange.name()).hashCode() + 1);
+                    count++;
+                }
+            }
+        }
+        known = digests;
+        return Map.of("count", count, "digest", HexFormat.of().toHexDigits(sum));
+    }
+}

@@ -1,0 +1,137 @@
+package io.jumpmq.management.api;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toSet;
+
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingChange;
+import io.jumpmq.ring.RingState;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which destinations of rings this node can reach, as of the moment of construction. It asks no other node, so that lists,
+ * previews and metrics are not slowed down by the outage that they report. Not thread-safe.
+ */
+public final class RingReachability {
+    static final String DOWN = "down";
+    private static final String RUNNING = "running";
+
+    /** An exchange that leads to queues of which some are down. */
+    private static final String DEGRADED = "degraded";
+
+    private final Node node;
+    private final Set<NodeId> unreachable;
+
+    /** By virtual host and source exchange; loaded on demand. */
+    private final Map<String, Map<String, List<Change.BindingAdded>>> bindings = new HashMap<>();
+
+    private final Map<ExchangeRecord, String> exchanges = new HashMap<>();
+
+    public RingReachability(Node node) {
+        this.node = node;
+        this.unreachable = node.cluster().members().stream()
+                .filter(member -> !member.isReachable())
+                .map(member -> member.member().id())
+                .collect(toSet());
+    }
+
+    /** A destination's name, type, node (null for an exchange) and state. */
+    Map<String, @Nullable Object> document(RingMember member) {
+        Map<String, @Nullable Object> map = RingDocuments.destination(member);
+        map.put(
+                "node",
+                member.destination() instanceof QueueRecord queue
+                        ? HomeResources.name(node, queue.home().node())
+                        : null);
+        map.put("state", state(member.destination()));
+        return map;
+    }
+
+    /** The share of all keys whose destination is down. */
+    public double downShare(RingState<RingMember> ring) {
+        int buckets = ring.weights().entrySet().stream()
+                .filter(weight -> isDown(weight.getKey()))
+                .mapToInt(Map.Entry::getValue)
+                .sum();
+        return RingDocuments.share(buckets, ring);
+    }
+
+    /** The share of all keys that a change moves to destinations that are down. */
+    double movedToDown(RingChange<RingMember> change) {
+        return change.movement().flows().stream()
+                .filter(flow -> isDown(flow.to()))
+                .mapToDouble(flow -> flow.share())
+                .sum();
+    }
+
+    private boolean isDown(@Nullable RingMember member) {
+        return member != null && state(member.destination()).equals(DOWN);
+    }
+
+    private String state(Destination destination) {
+        if (destination instanceof QueueRecord queue) {
+            return unreachable.contains(queue.home().node()) ? DOWN : RUNNING;
+        }
+        return destination instanceof ExchangeRecord exchange && !unreachable.isEmpty()
+                ? exchanges.computeIfAbsent(exchange, this::stateBehind)
+                : RUNNING;
+    }
+
+    private String stateBehind(ExchangeRecord exchange) {
+        Set<String> states = queuesBehind(exchange).stream().map(this::state).collect(toSet());
+        if (!states.contains(DOWN)) {
+            return RUNNING;
+        }
+        return states.contains(RUNNING) ? DEGRADED : DOWN;
+    }
+
+    /** The queues that an exchange is bound to, directly or through other exchanges, alternate ones included. */
+    private Set<QueueRecord> queuesBehind(ExchangeRecord exchange) {
+        VirtualHost vhost = node.broker().catalog().vhost(exchange.vhost());
+        if (vhost == null) {
+            return Set.of();
+        }
+        Map<String, List<Change.BindingAdded>> bySource = bindings.computeIfAbsent(
+                vhost.name(),
+                unused -> Call.await(node.broker().look(catalog -> catalog.bindings(vhost))).stream()
+                        .collect(groupingBy(Change.BindingAdded::source)));
+        Set<QueueRecord> queues = new HashSet<>();
+        Set<String> visited = new HashSet<>(Set.of(exchange.name()));
+        Deque<String> pending = new ArrayDeque<>(visited);
+        while (!pending.isEmpty()) {
+            String source = pending.remove();
+            ExchangeRecord passed = vhost.exchange(source);
+            String alternate = passed == null ? null : passed.alternate();
+            if (alternate != null && visited.add(alternate)) {
+                pending.add(alternate);
+            }
+            for (Change.BindingAdded binding : bySource.getOrDefault(source, List.of())) {
+                if (binding.kind() == DestinationKind.QUEUE) {
+                    QueueRecord queue = vhost.queue(binding.destination());
+                    if (queue != null) {
+                        queues.add(queue);
+                    }
+                } else if (visited.add(binding.destination())) {
+                    pending.add(binding.destination());
+                }
+            }
+        }
+        return queues;
+    }
+}

@@ -1,0 +1,156 @@
+package io.jumpmq.management.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.HotKeys;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.metrics.ChiSquared;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingState;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** How a ring is doing in the whole cluster: the state and backlog of its destinations, and how its traffic spreads. */
+final class RingStatus {
+    private static final double ALPHA = 0.001;
+    private static final double HOT = 0.01;
+
+    /** The fields of a queue's document that its entry on a ring repeats. */
+    private static final List<String> BACKLOG =
+            List.of("messages", "messages_ready", "messages_unacknowledged", "consumers");
+
+    private final Node node;
+    private final QueueDocuments queues;
+    private final Function<Call, List<ScatterGather.Part>> counts;
+
+    /** {@code router} finds the ring that a call is about. */
+    RingStatus(Node node, ScatterGather gathering, QueueDocuments queues, Function<Call, ConsistentHashRouter> router) {
+        this.node = node;
+        this.queues = queues;
+        this.counts = gathering.each("traffic of a ring", call -> Answer.of(RingTraffic.part(router.apply(call))));
+    }
+
+    /** The destinations are in the order of {@link RingState#weights}. */
+    Map<String, @Nullable Object> document(Call call, ConsistentHashRouter router, RingState<RingMember> state) {
+        Call plain = call.withoutQuery().withoutBody();
+        RingTraffic traffic = new RingTraffic(counts.apply(plain), state.epoch());
+        List<RingMember> members = List.copyOf(state.weights().keySet());
+        int[] weights =
+                state.weights().values().stream().mapToInt(Integer::intValue).toArray();
+        long[] sampled = sampled(state, members, traffic.keys().hashes());
+        long sampledInAll = Arrays.stream(sampled).sum();
+        long routedInAll = members.stream().mapToLong(traffic::routed).sum();
+        List<Map<String, @Nullable Object>> destinations = destinations(plain, members);
+        int downBuckets = 0;
+        for (int i = 0; i < members.size(); i++) {
+            Map<String, @Nullable Object> destination = destinations.get(i);
+            long routed = traffic.routed(members.get(i));
+            destination.put("weight", weights[i]);
+            destination.put("share", RingDocuments.share(weights[i], state));
+            destination.put("routed", routed);
+            destination.put("routed_share", routedInAll == 0 ? null : (double) routed / routedInAll);
+            destination.put("sampled_keys", sampled[i]);
+            destination.put("sampled_share", sampledInAll == 0 ? null : (double) sampled[i] / sampledInAll);
+            downBuckets += isDown(destination) ? weights[i] : 0;
+        }
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("epoch", state.epoch());
+        map.put("bucket_count", state.bucketCount());
+        map.put("down_share", RingDocuments.share(downBuckets, state));
+        map.put("unanswered_nodes", traffic.unanswered());
+        map.put("routed", routedInAll);
+        map.put("unroutable", traffic.unroutable());
+        map.put("distinct_keys", traffic.keys().distinct());
+        map.put("sampled_keys", sampledInAll);
+        test(map, sampled, weights);
+        map.put("destinations", destinations);
+        map.put("hot_keys", hotKeys(traffic, router, state));
+        return map;
+    }
+
+    /** Each with its node, state and backlog. The backlog is null for an exchange, and for a queue that is down. */
+    private List<Map<String, @Nullable Object>> destinations(Call call, List<RingMember> members) {
+        List<QueueRecord> records = members.stream()
+                .map(RingMember::destination)
+                .filter(QueueRecord.class::isInstance)
+                .map(QueueRecord.class::cast)
+                .toList();
+        Map<Destination, Map<String, @Nullable Object>> documents = new HashMap<>();
+        List<Map<String, @Nullable Object>> answers = queues.of(call, records);
+        for (int i = 0; i < records.size(); i++) {
+            documents.put(records.get(i), answers.get(i));
+        }
+        RingReachability reachability = new RingReachability(node);
+        List<Map<String, @Nullable Object>> all = new ArrayList<>();
+        for (RingMember member : members) {
+            Map<String, @Nullable Object> destination = reachability.document(member);
+            Map<String, @Nullable Object> queue = documents.getOrDefault(member.destination(), Map.of());
+            destination.put("state", queue.getOrDefault("state", destination.get("state")));
+            BACKLOG.forEach(field -> destination.put(field, isDown(destination) ? null : queue.get(field)));
+            all.add(destination);
+        }
+        return all;
+    }
+
+    private static boolean isDown(Map<String, @Nullable Object> destination) {
+        return RingReachability.DOWN.equals(destination.get("state"));
+    }
+
+    /** How many of the hashes go to each member. */
+    private static long[] sampled(RingState<RingMember> state, List<RingMember> members, long[] hashes) {
+        Map<RingMember, Integer> index = new HashMap<>();
+        members.forEach(member -> index.put(member, index.size()));
+        long[] sampled = new long[members.size()];
+        for (long hash : hashes) {
+            RingMember member = state.destinationOf(hash);
+            Integer at = member == null ? null : index.get(member);
+            if (at != null) {
+                sampled[at]++;
+            }
+        }
+        return sampled;
+    }
+
+    private static void test(Map<String, @Nullable Object> map, long[] sampled, int[] weights) {
+        ChiSquared test = null;
+        try {
+            test = ChiSquared.of(sampled, weights);
+        } catch (IllegalArgumentException e) {
+            // Too few keys, or places: said by the verdict.
+        }
+        map.put("chi_squared", test == null ? null : test.statistic());
+        map.put("degrees_of_freedom", test == null ? null : test.degreesOfFreedom());
+        map.put("p_value", test == null ? null : test.pValue());
+        map.put("cramers_v", test == null ? null : test.cramersV());
+        map.put("max_to_mean", test == null ? null : test.maxToMean());
+        map.put("alpha", ALPHA);
+        map.put("verdict", test == null ? "too few keys" : test.pValue() >= ALPHA ? "uniform" : "not uniform");
+    }
+
+    private static List<Map<String, @Nullable Object>> hotKeys(
+            RingTraffic traffic, ConsistentHashRouter router, RingState<RingMember> state) {
+        List<Map<String, @Nullable Object>> all = new ArrayList<>();
+        for (HotKeys.HotKey hot : traffic.hotKeys(HOT)) {
+            RingMember member = state.destinationOf(router.hash(hot.key()));
+            Map<String, @Nullable Object> map = new LinkedHashMap<>();
+            map.put("key", new String(hot.key(), UTF_8));
+            map.put("share", hot.share());
+            if (member != null) {
+                map.putAll(RingDocuments.destination(member));
+            }
+            all.add(map);
+        }
+        return all;
+    }
+}

@@ -1,0 +1,118 @@
+package io.jumpmq.management.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.HotKeys;
+import io.jumpmq.broker.exchange.KeySample;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.management.http.Json;
+import io.jumpmq.ring.RingState;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What a ring has routed on all nodes together. Each node counts the messages of its own publishers and reports them as a
+ * {@link #part}; an instance is the sum of the parts. Not thread-safe.
+ */
+final class RingTraffic {
+    private static final HexFormat HEX = HexFormat.of();
+
+    private final List<String> unanswered = new ArrayList<>();
+    private final Map<String, Long> routed = new HashMap<>();
+    private long unroutable;
+    private KeySample.Snapshot keys = KeySample.Snapshot.EMPTY;
+
+    /** Estimated messages by key, in hexadecimal: the shares of a busy node weigh more than those of an idle one. */
+    private final Map<String, Double> messagesByKey = new HashMap<>();
+
+    private long messages;
+
+    /** Adds up the parts. Messages count only if they were routed in {@code epoch}. */
+    RingTraffic(List<ScatterGather.Part> parts, long epoch) {
+        for (ScatterGather.Part part : parts) {
+            Object document = part.document();
+            if (document == null) {
+                unanswered.add(part.from().member().name());
+            } else {
+                add(Json.node(Json.text(document)), epoch);
+            }
+        }
+    }
+
+    /** This node's counts. Nodes of different versions exchange this document: add fields, and change none. */
+    static Map<String, Object> part(ConsistentHashRouter router) {
+        RingState<RingMember> state = router.state();
+        Map<String, Long> routed = new HashMap<>();
+        long messages = 0;
+        for (RingMember member : state.weights().keySet()) {
+            routed.put(name(member), member.routed().since(state.epoch()));
+            messages += member.routed().total();
+        }
+        Map<String, Double> shares = new HashMap<>();
+        router.hotKeys().atLeast(0).forEach(hot -> shares.put(HEX.formatHex(hot.key()), hot.share()));
+        KeySample.Snapshot keys = router.keys().snapshot();
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("epoch", state.epoch());
+        map.put("routed", routed);
+        map.put("unroutable", router.unroutable().since(state.epoch()));
+        map.put("sample_bound", keys.bound());
+        map.put("sample", keys.hashes());
+        map.put("messages", Math.max(messages, router.hotKeys().sampled()));
+        map.put("key_shares", shares);
+        return map;
+    }
+
+    private static String name(RingMember member) {
+        return Documents.kind(member.destination()) + ":" + Documents.name(member.destination());
+    }
+
+    private void add(JsonNode part, long epoch) {
+        if (part.path("epoch").asLong() == epoch) {
+            part.path("routed")
+                    .properties()
+                    .forEach(count ->
+                            routed.merge(count.getKey(), count.getValue().asLong(), Long::sum));
+            unroutable += part.path("unroutable").asLong();
+        }
+        keys = keys.union(new KeySample.Snapshot(
+                part.path("sample_bound").asLong(),
+                part.path("sample").valueStream().mapToLong(JsonNode::asLong).toArray()));
+        long weight = part.path("messages").asLong();
+        messages += weight;
+        part.path("key_shares")
+                .properties()
+                .forEach(share ->
+                        messagesByKey.merge(share.getKey(), share.getValue().asDouble() * weight, Double::sum));
+    }
+
+    /** The names of the nodes whose counts are missing. */
+    List<String> unanswered() {
+        return List.copyOf(unanswered);
+    }
+
+    long routed(RingMember member) {
+        return routed.getOrDefault(name(member), 0L);
+    }
+
+    long unroutable() {
+        return unroutable;
+    }
+
+    KeySample.Snapshot keys() {
+        return keys;
+    }
+
+    /** The keys that make up at least this share of the messages, the hottest first. */
+    List<HotKeys.HotKey> hotKeys(double share) {
+        return messagesByKey.entrySet().stream()
+                .map(key -> new HotKeys.HotKey(HEX.parseHex(key.getKey()), key.getValue() / messages))
+                .filter(key -> key.share() >= share)
+                .sorted(Comparator.comparingDouble(HotKeys.HotKey::share).reversed())
+                .toList();
+    }
+}

@@ -1,0 +1,310 @@
+package io.jumpmq.management.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Json;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.security.User;
+import io.jumpmq.value.AmqpException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers that all nodes of a cluster have a part in. Whichever is asked puts the question to the others, too, for the same user,
+ * and makes one answer of theirs and its own. A node on its own answers as if there were no such thing.
+ *
+ * <p>Parts are answered by threads that never ask others, so that nodes do not wait for each other in a circle.
+ */
+public final class ScatterGather {
+    private static final int OK = 200;
+    private static final int NOT_FOUND = 404;
+    private static final String REASON = "X-Reason";
+
+    private final Node node;
+    private final Cluster cluster;
+    private final Map<String, Function<Call, Answer>> parts = new ConcurrentHashMap<>();
+
+    /**
+     * A node's part.
+     *
+     * @param document null: the node cannot be reached, or has none
+     */
+    record Part(MemberState from, @Nullable Object document) {}
+
+    /** Answers other nodes with {@code threads} from now on. */
+    public ScatterGather(Node node, Executor threads) {
+        this.node = node;
+        this.cluster = node.cluster();
+        cluster.answerWith(question -> {
+            CompletableFuture<byte[]> answer = new CompletableFuture<>();
+            try {
+                threads.execute(() -> {
+                    try {
+                        answer.complete(answer(Json.read(question)));
+                    } catch (RuntimeException | Error e) {
+                        answer.completeExceptionally(e);
+                    }
+                });
+            } catch (RejectedExecutionException e) {
+                answer.completeExceptionally(e);
+            }
+            return answer;
+        });
+    }
+
+    // What is asked of all.
+
+    /** The parts of all nodes, in the order of their names. */
+    Function<Call, List<Part>> each(String name, Function<Call, Answer> part) {
+        parts.put(name, part);
+        return call -> gather(name, part, call, cluster.members());
+    }
+
+    /** Has something done on all nodes that can be reached. */
+    Consumer<Call> everywhere(String name, Function<Call, Answer> part) {
+        parts.put(name, part);
+        return call -> gather(name, part, call, cluster.members());
+    }
+
+    /** One answer of all nodes' parts. {@code merge} is handed what the user asks for, and the parts in the order of the nodes' names. */
+    Function<Call, Answer> all(
+            String name,
+            Function<Call, Answer> part,
+            Function<Call, Call> asked,
+            BiFunction<Call, List<Part>, Answer> merge) {
+        parts.put(name, part);
+        return call -> {
+            List<MemberState> members = cluster.members();
+            return members.size() == 1
+                    ? part.apply(call)
+                    : merge.apply(call, gather(name, part, asked.apply(call), members));
+        };
+    }
+
+    /** A list of what the nodes have. */
+    Function<Call, Answer> list(String name, Function<Call, Answer> part, String... order) {
+        return all(name, part, Listing::ofPart, (call, all) -> Listing.merged(call, all, List.of(order)));
+    }
+
+    /**
+     * A list of what all nodes know, of which each has counted something.
+     *
+     * @param key the fields that name a thing, in whose order the list is
+     */
+    Function<Call, Answer> counted(String name, Function<Call, Answer> part, String... key) {
+        return all(
+                name,
+                part,
+                Listing::ofWhole,
+                (call, all) -> Listing.merged(call, List.of(ClusterTotals.ofThings(all, List.of(key))), List.of(key)));
+    }
+
+    /** One thing that all nodes know, of which each has counted something. */
+    Function<Call, Answer> counted(String name, Function<Call, Answer> part) {
+        return all(name, part, Listing::ofPart, (call, all) -> Listing.of(call, ClusterTotals.ofDocuments(all)));
+    }
+
+    /** Something that one node has, whichever it is: this one is asked first. */
+    Function<Call, Answer> any(String name, Function<Call, Answer> part) {
+        parts.put(name, part);
+        return call -> {
+            try {
+                return part.apply(call);
+            } catch (HttpError e) {
+                if (e.status() != NOT_FOUND || cluster.members().size() == 1) {
+                    throw e;
+                }
+                return anyOther(name, call);
+            }
+        };
+    }
+
+    private Answer anyOther(String name, Call call) {
+        List<CompletableFuture<Reply>> replies = others(cluster.members()).stream()
+                .map(member -> ask(member, name, call))
+                .toList();
+        for (CompletableFuture<Reply> future : replies) {
+            Reply reply = await(future);
+            if (reply != null && reply.status != NOT_FOUND) {
+                return reply.answer();
+            }
+        }
+        throw HttpError.notFound();
+    }
+
+    /** Something about the node that the path names. */
+    Function<Call, Answer> named(String name, Function<Call, Answer> part) {
+        parts.put(name, part);
+        return call -> {
+            String wanted = call.at("name");
+            if (wanted.equals(node.name())) {
+                return part.apply(call);
+            }
+            MemberState member = cluster.members().stream()
+                    .filter(one -> one.member().name().equals(wanted))
+                    .findFirst()
+                    .orElseThrow(HttpError::notFound);
+            Reply reply = await(ask(member, name, call));
+            if (reply == null) {
+                throw new HttpError(503, "unreachable", "node '" + wanted + "' does not answer");
+            }
+            return reply.answer();
+        };
+    }
+
+    /** What other nodes answer, each to a question of its own; those that do not are left out. */
+    Map<NodeId, Object> ask(String name, Map<NodeId, Call> calls) {
+        Map<NodeId, CompletableFuture<Reply>> replies = new LinkedHashMap<>();
+        for (MemberState member : others(cluster.members())) {
+            Call call = calls.get(member.member().id());
+            if (call != null) {
+                replies.put(member.member().id(), ask(member, name, call));
+            }
+        }
+        Map<NodeId, Object> documents = new LinkedHashMap<>();
+        replies.forEach((member, future) -> {
+            Reply reply = await(future);
+            if (reply != null && reply.status == OK && reply.document != null) {
+                documents.put(member, reply.document);
+            }
+        });
+        return documents;
+    }
+
+    /** Registers what {@link #ask(String, Map)} asks for. */
+    void part(String name, Function<Call, Answer> part) {
+        parts.put(name, part);
+    }
+
+    private List<MemberState> others(List<MemberState> members) {
+        return members.stream()
+                .filter(member -> !member.member().id().equals(cluster.self()))
+                .toList();
+    }
+
+    private List<Part> gather(String name, Function<Call, Answer> part, Call call, List<MemberState> members) {
+        Map<NodeId, CompletableFuture<Reply>> replies = new LinkedHashMap<>();
+        others(members).forEach(member -> replies.put(member.member().id(), ask(member, name, call)));
+        Answer own = part.apply(call);
+        List<Part> all = new ArrayList<>();
+        for (MemberState member : members) {
+            CompletableFuture<Reply> future = replies.get(member.member().id());
+            if (future == null) {
+                all.add(new Part(member, own.document()));
+            } else {
+                Reply reply = await(future);
+                all.add(new Part(member, reply == null || reply.status != OK ? null : reply.document));
+            }
+        }
+        return all;
+    }
+
+    // The question on its way.
+
+    /** What another node says. */
+    private record Reply(int status, @Nullable Object document, String error, String reason) {
+        Answer answer() {
+            if (status >= 400) {
+                throw new HttpError(status, error, reason);
+            }
+            return new Answer(status, document, Map.of());
+        }
+    }
+
+    private CompletableFuture<Reply> ask(MemberState member, String name, Call call) {
+        if (!member.isReachable()) {
+            return CompletableFuture.failedFuture(new IllegalStateException("not reachable"));
+        }
+        Map<String, @Nullable Object> question = new LinkedHashMap<>();
+        question.put("part", name);
+        question.put("user", call.user().name());
+        question.put("path", call.path());
+        question.put("query", call.query());
+        question.put("body", new String(call.body(), UTF_8));
+        question.put("reason", call.header(REASON));
+        return cluster.ask(member.member().id(), Json.write(question)).thenApply(answer -> {
+            Fields fields = Json.read(answer);
+            return new Reply(
+                    (int) fields.number("status", 0),
+                    Json.plain(fields.node().get("document")),
+                    fields.text("error", ""),
+                    fields.text("reason", ""));
+        });
+    }
+
+    private static @Nullable Reply await(CompletableFuture<Reply> reply) {
+        try {
+            return reply.join();
+        } catch (CompletionException e) {
+            return null; // Whether it was reached is all that matters.
+        }
+    }
+
+    private byte[] answer(Fields question) {
+        Map<String, @Nullable Object> document = new LinkedHashMap<>();
+        try {
+            Answer answer = part(question);
+            document.put("status", answer.status());
+            document.put("document", answer.document());
+        } catch (AmqpException e) {
+            refuse(document, HttpError.of(e));
+        } catch (HttpError e) {
+            refuse(document, e);
+        }
+        return Json.write(document);
+    }
+
+    private static void refuse(Map<String, @Nullable Object> document, HttpError error) {
+        document.put("status", error.status());
+        document.put("error", error.error());
+        document.put("reason", error.reason());
+    }
+
+    private Answer part(Fields question) {
+        Function<Call, Answer> part = parts.get(question.requiredText("part"));
+        User user = node.broker().catalog().user(question.requiredText("user"));
+        if (part == null || user == null) {
+            throw HttpError.notFound(); // Of a newer version, or not applied here yet.
+        }
+        Map<String, String> path = new LinkedHashMap<>();
+        question.node()
+                .path("path")
+                .properties()
+                .forEach(entry -> path.put(entry.getKey(), entry.getValue().asText()));
+        Map<String, Deque<String>> query = new LinkedHashMap<>();
+        question.node().path("query").properties().forEach(entry -> {
+            Deque<String> values = new ArrayDeque<>();
+            entry.getValue().forEach(value -> values.add(value.asText()));
+            query.put(entry.getKey(), values);
+        });
+        String reason = question.text("reason");
+        return part.apply(new Call(
+                node.broker(),
+                cluster,
+                user,
+                path,
+                query,
+                header -> header.equals(REASON) ? reason : null,
+                question.text("body", "").getBytes(UTF_8)));
+    }
+}

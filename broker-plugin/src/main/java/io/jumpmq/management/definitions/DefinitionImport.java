@@ -1,0 +1,390 @@
+package io.jumpmq.management.definitions;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.management.api.AccessResources;
+import io.jumpmq.management.api.Documents;
+import io.jumpmq.management.api.GlobalParameterResources;
+import io.jumpmq.management.api.MissingReplicas;
+import io.jumpmq.management.api.PolicyResources;
+import io.jumpmq.management.api.RingDocuments;
+import io.jumpmq.management.api.RuntimeParameters;
+import io.jumpmq.management.api.TopicPermissionResources;
+import io.jumpmq.management.api.UserLimitResources;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
+import java.util.HashSet;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One import of a definitions document. What JumpMQ does not support is skipped and reported; the rest is imported as a whole or
+ * not at all, and has no effect where it exists already.
+ */
+final class DefinitionImport {
+    private static final String QUEUE_TYPE = "x-queue-type";
+    private static final String NO_STREAMS = "streams are not supported";
+    private static final String NO_FEDERATION = "federation is not supported";
+
+    private static final List<String> USER_LIMITS = List.of("max-connections", "max-channels");
+    private static final List<String> VHOST_LIMITS = List.of("max-connections", "max-queues");
+
+    /** Top-level objects of RabbitMQ's exports that only describe the exported virtual host. */
+    private static final Set<String> DESCRIPTIONS = Set.of("metadata", "limits");
+
+    /** Exchange types that RabbitMQ has, with plugins, and that are not here unless a plugin brings them. */
+    private static final Set<String> TYPES_OF_PLUGINS = Set.of(
+            "x-delayed-message",
+            "x-event",
+            "x-federation-upstream",
+            "x-jms-topic",
+            "x-local-random",
+            "x-modulus-hash",
+            "x-random",
+            "x-recent-history",
+            "x-super-stream");
+
+    private final Node node;
+    private final @Nullable String into;
+    private final int nodes;
+    private final ImportCommands commands = new ImportCommands();
+    private final ImportReport report = new ImportReport();
+
+    /** The queues and exchanges that were skipped, as their virtual host, kind and name: their bindings are skipped too. */
+    private final Set<List<String>> skipped = new HashSet<>();
+
+    /**
+     * An import.
+     *
+     * @param into the virtual host that takes everything, whichever the elements name; null: the whole broker
+     */
+    DefinitionImport(Node node, @Nullable String into) {
+        this.node = node;
+        this.into = into;
+        this.nodes = node.cluster().members().size();
+    }
+
+    /**
+     * Imports a document, and logs the report.
+     *
+     * @throws HttpError when an element is bad, which it names; nothing has changed then
+     */
+    ImportReport load(Fields document) {
+        for (DefinitionSection section : DefinitionSection.values()) {
+            int index = 0;
+            for (Fields fields : document.objects(section.key())) {
+                read(new Element(section, index++, fields));
+            }
+        }
+        document.node().properties().forEach(section -> skipIfUnknown(section.getKey(), section.getValue()));
+        commands.carryOut(node.broker());
+        report.log();
+        return report;
+    }
+
+    /** Texts and numbers at the top level, such as versions, define nothing; nor does an empty section. */
+    private void skipIfUnknown(String key, JsonNode content) {
+        List<String> known = Stream.of(DefinitionSection.values())
+                .map(DefinitionSection::key)
+                .toList();
+        if (!content.isEmpty() && !known.contains(key) && !DESCRIPTIONS.contains(key)) {
+            report.skipped(
+                    new ImportReport.Item(key, key, null, "section '" + key + "'"),
+                    known.stream()
+                            .filter(section -> DefinitionSection.isSpeltLike(key, section))
+                            .findFirst()
+                            .map(section -> "unknown section; did you mean '" + section + "'?")
+                            .orElse("unknown section; the sections are " + String.join(", ", known)));
+        }
+    }
+
+    /** An element of a section, which is either added or skipped. */
+    private final class Element {
+        final DefinitionSection section;
+        final Fields fields;
+        final String name;
+        final String place;
+
+        Element(DefinitionSection section, int index, Fields fields) {
+            this.section = section;
+            this.fields = fields;
+            this.name = section.nameOf(fields.node());
+            this.place = section.key() + "[" + index + "]" + (name.isEmpty() ? "" : " ('" + name + "')");
+        }
+
+        String vhost() {
+            String vhost = into == null ? fields.text("vhost") : into;
+            if (vhost == null) {
+                throw section.missing("vhost");
+            }
+            return vhost;
+        }
+
+        void add(Command... carriedOut) {
+            for (Command command : carriedOut) {
+                commands.add(place, command);
+            }
+            report.imported(section, item());
+            fields.node()
+                    .fieldNames()
+                    .forEachRemaining(field -> section.meantBy(field, fields.node())
+                            .ifPresent(meant ->
+                                    warn("the field '" + field + "' is ignored; did you mean '" + meant + "'?")));
+        }
+
+        void skip(String reason) {
+            report.skipped(item(), reason);
+        }
+
+        void warn(String reason) {
+            report.warn(item(), reason);
+        }
+
+        private ImportReport.Item item() {
+            String vhost =
+                    section.isInVhost() ? vhost() : fields.node().path("vhost").textValue();
+            String description = section.describe(fields.node()) + (vhost == null ? "" : " in vhost '" + vhost + "'");
+            return new ImportReport.Item(section.key(), name, vhost, description);
+        }
+    }
+
+    /** Whatever is wrong with an element is reported with its place and its name. */
+    private void read(Element element) {
+        if (into != null && !element.section.isInVhost()) {
+            element.skip("only an import into the whole broker takes " + element.section.key());
+            return;
+        }
+        try {
+            element.section.requireFields(element.fields);
+            add(element, element.fields);
+        } catch (HttpError e) {
+            throw HttpError.badRequest(element.place + ": " + e.reason());
+        } catch (AmqpException e) {
+            throw HttpError.badRequest(element.place + ": " + e.getMessage());
+        }
+    }
+
+    private void add(Element element, Fields fields) {
+        switch (element.section) {
+            case VHOSTS -> addVhost(element, fields);
+            case USERS -> addUser(element, fields);
+            case PERMISSIONS ->
+                element.add(new Command.SetPermission(
+                        element.vhost(), fields.requiredText("user"), AccessResources.permission(fields)));
+            case TOPIC_PERMISSIONS ->
+                element.add(TopicPermissionResources.command(element.vhost(), fields.requiredText("user"), fields));
+            case GLOBAL_PARAMETERS -> addGlobalParameter(element, fields);
+            case PARAMETERS -> addParameter(element, fields);
+            case POLICIES -> addPolicy(element, fields, false);
+            case QUEUES -> addQueue(element, fields);
+            case EXCHANGES -> addExchange(element, fields);
+            case BINDINGS -> addBinding(element, fields);
+            case RINGS -> addRing(element, fields);
+        }
+    }
+
+    private void addVhost(Element element, Fields fields) {
+        Fields metadata = fields.object("metadata");
+        String type = fields.text("default_queue_type", metadata.text("default_queue_type", ""));
+        boolean streams = type.equals("stream") || type.equals("rabbit_stream_queue");
+        element.add(new Command.CreateVhost(
+                fields.requiredText("name"),
+                fields.text("description", metadata.text("description", "")),
+                AccessResources.tags(
+                        (fields.has("tags") ? fields : metadata).node().get("tags")),
+                streams ? "" : AccessResources.queueType(fields)));
+        if (fields.node().path("limits").isObject()
+                && !fields.node().path("limits").isEmpty()) {
+            commands.add(
+                    element.place,
+                    RuntimeParameters.command(
+                            RuntimeParameters.LIMITS, element.name, "limits", fields.object("limits")));
+            warnOfUnknownLimits(element, fields.object("limits"), VHOST_LIMITS);
+        }
+        if (fields.node().path("tracing").asBoolean()) {
+            element.warn("tracing is not imported: turn it on with 'jumpmq ctl trace_on'");
+        }
+        if (streams) {
+            element.warn(NO_STREAMS + ": its default queue type is classic");
+        }
+        if (metadata.node().path("protected_from_deletion").asBoolean()) {
+            element.warn("protection from deletion is not supported");
+        }
+    }
+
+    private static void addUser(Element element, Fields fields) {
+        String name = fields.requiredText("name");
+        Command user = AccessResources.command(name, fields);
+        if (fields.node().has("limits")) {
+            element.add(user, new Command.SetUserLimits(name, UserLimitResources.limits(fields.object("limits"))));
+            warnOfUnknownLimits(element, fields.object("limits"), USER_LIMITS);
+        } else {
+            element.add(user);
+        }
+    }
+
+    private static void warnOfUnknownLimits(Element element, Fields limits, List<String> known) {
+        limits.node().fieldNames().forEachRemaining(limit -> {
+            if (!known.contains(limit)) {
+                element.warn("the limit '" + limit + "' is ignored; the limits are " + String.join(" and ", known));
+            }
+        });
+    }
+
+    /** The id of the cluster that wrote the file is no definition: no import takes it, RabbitMQ's neither. */
+    private static void addGlobalParameter(Element element, Fields fields) {
+        String name = fields.requiredText("name");
+        if (!name.startsWith("internal")) {
+            element.add(GlobalParameterResources.command(name, fields.node().path("value")));
+        } else if (!name.equals("internal_cluster_id")) {
+            element.skip("names that begin with 'internal' are reserved");
+        }
+    }
+
+    private static void addParameter(Element element, Fields fields) {
+        String component = fields.requiredText("component");
+        switch (component) {
+            case RuntimeParameters.OPERATOR_POLICY -> addPolicy(element, fields.object("value"), true);
+            case RuntimeParameters.LIMITS -> {
+                element.add(RuntimeParameters.command(
+                        component, element.vhost(), fields.requiredText("name"), fields.object("value")));
+                warnOfUnknownLimits(element, fields.object("value"), VHOST_LIMITS);
+            }
+            case "shovel" -> element.skip("shovels are not supported");
+            case "federation-upstream", "federation-upstream-set" -> element.skip(NO_FEDERATION);
+            default -> element.skip("parameters of this component are not supported");
+        }
+    }
+
+    private static void addPolicy(Element element, Fields policy, boolean operator) {
+        if (!operator && policy.text("apply-to", "all").equals("streams")) {
+            element.skip(NO_STREAMS);
+            return;
+        }
+        Command.SetPolicy command =
+                PolicyResources.command(element.vhost(), element.fields.requiredText("name"), policy, operator);
+        element.add(command);
+        MissingReplicas.of(command.policy()).ifPresent(element::warn);
+        if (command.policy().definition().keySet().stream().anyMatch(key -> key.startsWith("federation-"))) {
+            element.warn(NO_FEDERATION);
+        }
+    }
+
+    /** A queue is of the type that the file says; what virtual hosts have for a default is for those who say nothing. */
+    private void addQueue(Element element, Fields fields) {
+        String name = fields.requiredText("name");
+        FieldTable arguments = fields.table("arguments");
+        String type = fields.text("type", "");
+        if (type.equals("stream") || "stream".equals(arguments.text(QUEUE_TYPE))) {
+            skipped.add(List.of(element.vhost(), "queue", name));
+            element.skip(NO_STREAMS);
+            return;
+        }
+        if (type.equals("quorum") && arguments.get(QUEUE_TYPE) == null) {
+            arguments = arguments.with(QUEUE_TYPE, new LongString(type.getBytes(UTF_8)));
+        }
+        element.add(new Command.DeclareQueue(
+                element.vhost(),
+                name,
+                fields.truth("durable", true),
+                false,
+                fields.truth("auto_delete", false),
+                arguments,
+                node.broker().operator()));
+        MissingReplicas.of(arguments, nodes).ifPresent(element::warn);
+    }
+
+    private void addExchange(Element element, Fields fields) {
+        String name = fields.requiredText("name");
+        String type = fields.requiredText("type");
+        if (isOfMissingPlugin(element.vhost(), name, type)) {
+            skipped.add(List.of(element.vhost(), "exchange", name));
+            element.skip("unsupported exchange type " + type + ": no plugin provides it");
+            return;
+        }
+        element.add(new Command.DeclareExchange(
+                element.vhost(),
+                name,
+                type,
+                fields.truth("durable", true),
+                fields.truth("auto_delete", false),
+                fields.truth("internal", false),
+                fields.table("arguments"),
+                node.broker().operator()));
+    }
+
+    /** One of RabbitMQ's; or of this node's own, which has exchanges that wait for it. */
+    private boolean isOfMissingPlugin(String vhost, String name, String type) {
+        Catalog catalog = node.broker().catalog();
+        if (catalog.exchangeTypes().stream().anyMatch(known -> known.name().equals(type))) {
+            return false;
+        }
+        VirtualHost in = catalog.vhost(vhost);
+        ExchangeRecord there = in == null ? null : in.exchange(name);
+        return TYPES_OF_PLUGINS.contains(type)
+                || (there != null && there.waitsForType() && there.type().equals(type));
+    }
+
+    private void addBinding(Element element, Fields fields) {
+        String type = fields.text("destination_type", "queue");
+        if (!type.equals("queue") && !type.equals("exchange")) {
+            throw HttpError.badRequest("destination_type must be queue or exchange, not '" + type + "'");
+        }
+        String source = fields.requiredText("source");
+        String destination = fields.requiredText("destination");
+        if (skipped.contains(List.of(element.vhost(), "exchange", source))) {
+            element.skip("its source was skipped");
+        } else if (skipped.contains(List.of(element.vhost(), type, destination))) {
+            element.skip("its destination was skipped");
+        } else {
+            element.add(new Command.Bind(
+                    element.vhost(),
+                    source,
+                    type.equals("queue") ? DestinationKind.QUEUE : DestinationKind.EXCHANGE,
+                    destination,
+                    fields.text("routing_key", ""),
+                    fields.table("arguments"),
+                    node.broker().operator()));
+        }
+    }
+
+    private void addRing(Element element, Fields fields) {
+        String exchange = fields.requiredText("exchange");
+        Command.RingArray array = RingDocuments.array(fields);
+        requireNoOthers(element.vhost(), exchange, array);
+        element.add(new Command.RestoreRing(element.vhost(), exchange, array, OptionalLong.empty()));
+    }
+
+    /** A ring comes back as it was; what has been bound since would silently lose its binding. */
+    private void requireNoOthers(String vhostName, String exchange, Command.RingArray array) {
+        VirtualHost vhost = node.broker().catalog().vhost(vhostName);
+        if (vhost == null || vhost.exchange(exchange) == null) {
+            return;
+        }
+        Set<String> wanted = new HashSet<>();
+        array.runs().forEach(run -> wanted.add(Documents.kind(run.kind()) + " '" + run.destination() + "'"));
+        for (RingMember member :
+                Rings.require(vhost, exchange).state().weights().keySet()) {
+            String bound = Documents.kind(member.destination()) + " '" + Documents.name(member.destination()) + "'";
+            if (!wanted.contains(bound)) {
+                throw HttpError.badRequest(bound + " is bound to the exchange now and is not on this ring: unbind it"
+                        + " first, or import the ring by itself");
+            }
+        }
+    }
+}

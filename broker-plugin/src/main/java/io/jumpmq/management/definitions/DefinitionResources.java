@@ -1,0 +1,67 @@
+package io.jumpmq.management.definitions;
+
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Routes;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** {@code /definitions}: everything but messages, to keep and to bring elsewhere. */
+public final class DefinitionResources {
+    private final Definitions definitions;
+
+    public DefinitionResources(Definitions definitions) {
+        this.definitions = definitions;
+    }
+
+    public void addTo(Routes routes) {
+        routes.get("/definitions", call -> {
+                    call.requireAdministrator();
+                    return attached(call, definitions.export());
+                })
+                .postLarge("/definitions", Call::requireAdministrator, call -> load(call, null))
+                .get("/definitions/{vhost}", call -> {
+                    call.requireAdministrator();
+                    return attached(call, definitions.export(vhost(call)));
+                })
+                .postLarge(
+                        "/definitions/{vhost}",
+                        Call::requireAdministrator,
+                        call -> load(call, call.visibleVhost().name()));
+    }
+
+    /** 204, as in RabbitMQ, means that all of the file is in effect; otherwise, or if it is asked for, the answer is the report. */
+    private Answer load(Call call, @Nullable String into) {
+        ImportReport report = definitions.load(call.body(), into);
+        boolean reports = report.hasRemarks() || call.asks("report");
+        try {
+            call.awaitAllIfAsked();
+        } catch (HttpError late) {
+            if (!reports) {
+                throw late;
+            }
+            Map<String, Object> document = report.document();
+            document.putAll(Map.of("error", late.error(), "reason", late.reason()));
+            return new Answer(late.status(), document, Map.of());
+        }
+        return reports ? Answer.of(report.document()) : Answer.done();
+    }
+
+    /** One that is not there makes a bad request, as in RabbitMQ: the file is not missing, the question is wrong. */
+    private static VirtualHost vhost(Call call) {
+        if (call.broker().catalog().vhost(call.at("vhost")) == null) {
+            throw HttpError.badRequest("vhost_not_found");
+        }
+        return call.visibleVhost();
+    }
+
+    /** Browsers are to keep it as a file of the name that is asked for. */
+    private static Answer attached(Call call, Map<String, ?> document) {
+        String name = call.query("download");
+        boolean plain = name != null && name.matches("[\\w.-]{1,100}");
+        return new Answer(
+                200, document, plain ? Map.of("content-disposition", "attachment; filename=" + name) : Map.of());
+    }
+}

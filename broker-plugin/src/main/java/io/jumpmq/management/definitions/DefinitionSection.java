@@ -1,0 +1,120 @@
+package io.jumpmq.management.definitions;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.text.Suggestion;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The sections of a definitions file, in the order in which they are imported. */
+enum DefinitionSection {
+    VHOSTS("virtual host", "name", "", "description tags metadata default_queue_type"),
+    USERS("user", "name", "", "password password_hash hashing_algorithm tags limits"),
+    PERMISSIONS("permission", "user", "vhost configure write read", ""),
+    TOPIC_PERMISSIONS("topic permission", "user", "vhost exchange write read", ""),
+    GLOBAL_PARAMETERS("global parameter", "name", "", "value"),
+    PARAMETERS("parameter", "name", "component", "value"),
+    POLICIES("policy", "name", "pattern definition", "apply-to priority"),
+    QUEUES("queue", "name", "", "type durable auto_delete arguments"),
+    EXCHANGES("exchange", "name", "type", "durable auto_delete internal arguments"),
+    BINDINGS("binding", "destination", "source", "destination_type routing_key arguments"),
+    RINGS("ring", "exchange", "", "");
+
+    private final String noun;
+    private final String naming;
+    private final String required;
+    private final String optional;
+
+    /**
+     * A section.
+     *
+     * @param naming the field that names an element
+     * @param required its other fields that must be there, separated by spaces
+     * @param optional those that have a default, likewise
+     */
+    DefinitionSection(String noun, String naming, String required, String optional) {
+        this.noun = noun;
+        this.naming = naming;
+        this.required = naming + " " + required;
+        this.optional = optional;
+    }
+
+    private static List<String> words(String text) {
+        return Stream.of(text.split(" ", -1)).filter(word -> !word.isEmpty()).toList();
+    }
+
+    /** Its name in a file. */
+    String key() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Whether its elements are inside a virtual host, so that an import into one virtual host takes them. */
+    boolean isInVhost() {
+        return compareTo(PARAMETERS) >= 0;
+    }
+
+    /** Such as "1 queue" or "2 policies". */
+    String counted(long count) {
+        return count + " " + (count == 1 ? noun : this == POLICIES ? "policies" : noun + "s");
+    }
+
+    String nameOf(JsonNode element) {
+        return element.path(naming).asText();
+    }
+
+    /** An element as people refer to it, without its virtual host. */
+    String describe(JsonNode element) {
+        String name = "'" + nameOf(element) + "'";
+        return switch (this) {
+            case PERMISSIONS, TOPIC_PERMISSIONS -> noun + " of user " + name;
+            case PARAMETERS -> element.path("component").asText() + " parameter " + name;
+            case BINDINGS ->
+                "binding from exchange '" + element.path("source").asText() + "' to "
+                        + element.path("destination_type").asText("queue") + " " + name + " with key '"
+                        + element.path("routing_key").asText() + "'";
+            default -> noun + " " + name;
+        };
+    }
+
+    /**
+     * Refuses an element that lacks a field.
+     *
+     * @throws HttpError naming the field
+     */
+    void requireFields(Fields element) {
+        for (String field : words(required)) {
+            if (!element.has(field)) {
+                throw missing(field);
+            }
+        }
+    }
+
+    HttpError missing(String field) {
+        return HttpError.badRequest((this == EXCHANGES ? "an " : "a ") + noun + " needs "
+                + (field.equals("name") ? "a name" : "the field \"" + field + "\""));
+    }
+
+    /** The absent optional field that another one is a misspelling of. Other unknown fields are usual: exports have many. */
+    Optional<String> meantBy(String field, JsonNode element) {
+        if (field.equals("vhost") || words(required + " " + optional).contains(field)) {
+            return Optional.empty();
+        }
+        return words(optional).stream()
+                .filter(known -> !element.has(known) && isSpeltLike(field, known))
+                .findFirst();
+    }
+
+    /** Whether two names differ only by a typing mistake, an abbreviation, case, separators or a plural s. */
+    static boolean isSpeltLike(String given, String known) {
+        String stem = stem(given);
+        return Suggestion.isNear(stem, stem(known))
+                || (stem.length() >= 3 && stem(known).startsWith(stem));
+    }
+
+    private static String stem(String name) {
+        return name.toLowerCase(Locale.ROOT).replaceAll("[^a-z]|s$", "");
+    }
+}

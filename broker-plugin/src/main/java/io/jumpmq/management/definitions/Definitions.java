@@ -1,0 +1,97 @@
+package io.jumpmq.management.definitions;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Json;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.text.TextFile;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Definitions in RabbitMQ's JSON, with the rings beside them, so that every key goes where it went before. An import skips
+ * and reports what is not supported; the rest is all or nothing, and without effect where all is as wanted.
+ */
+public final class Definitions {
+    public static final String USERS = "users";
+    public static final String VHOSTS = "vhosts";
+
+    private final DefinitionExport export;
+    private final Node node;
+
+    /** The definitions of a node. */
+    public Definitions(Node node) {
+        this.export = new DefinitionExport(node);
+        this.node = node;
+    }
+
+    Map<String, @Nullable Object> export() {
+        return export.all();
+    }
+
+    Map<String, @Nullable Object> export(VirtualHost vhost) {
+        return export.of(vhost);
+    }
+
+    /**
+     * The sections of a file that have elements.
+     *
+     * @throws IllegalArgumentException when it is not a JSON object
+     */
+    public static Set<String> sections(byte[] file) {
+        Set<String> sections = new TreeSet<>();
+        parse(file).properties().forEach(section -> {
+            if (!section.getValue().isEmpty()) {
+                sections.add(section.getKey());
+            }
+        });
+        return sections;
+    }
+
+    /**
+     * The document in a file's bytes.
+     *
+     * @throws IllegalArgumentException with line, column and cause when it is not a JSON object
+     */
+    public static JsonNode parse(byte[] file) {
+        try {
+            return Json.object(TextFile.of(file).text());
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IllegalArgumentException("invalid definitions: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Imports definitions from a file's bytes. The log says what was imported and what was skipped.
+     *
+     * @throws IllegalArgumentException when it is bad; nothing has changed then, and the message names the element
+     */
+    public void load(byte[] file) {
+        try {
+            new DefinitionImport(node, null).load(new Fields(parse(file)));
+        } catch (HttpError e) {
+            throw new IllegalArgumentException("definitions: " + e.reason(), e);
+        }
+    }
+
+    /**
+     * Imports a request's body. One is in memory at a time.
+     *
+     * @param into the virtual host that takes everything; null: the whole broker
+     * @throws HttpError when it is bad; nothing has changed then
+     */
+    synchronized ImportReport load(byte[] body, @Nullable String into) {
+        JsonNode document;
+        try {
+            document = parse(body);
+        } catch (IllegalArgumentException e) {
+            throw HttpError.badRequest(String.valueOf(e.getMessage()));
+        }
+        return new DefinitionImport(node, into).load(new Fields(document));
+    }
+}

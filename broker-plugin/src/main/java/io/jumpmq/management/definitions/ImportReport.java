@@ -1,0 +1,105 @@
+package io.jumpmq.management.definitions;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What became of each element of a definitions file: imported, skipped, or imported without some of its effect. */
+final class ImportReport {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.definitions");
+
+    /** The log names this many imported elements of a section; it names all skipped ones. */
+    private static final int MAX_LOGGED_NAMES = 20;
+
+    /**
+     * An element of the file, or a whole section.
+     *
+     * @param vhost null: it is in none
+     * @param description such as "queue 'work' in vhost '/'"
+     */
+    record Item(String section, String name, @Nullable String vhost, String description) {
+        private Map<String, Object> document() {
+            Map<String, Object> document = new LinkedHashMap<>();
+            document.put("section", section);
+            document.put("name", name);
+            if (vhost != null) {
+                document.put("vhost", vhost);
+            }
+            document.put("description", description);
+            return document;
+        }
+    }
+
+    private record Remark(Item item, String reason) {
+        Map<String, Object> document() {
+            Map<String, Object> document = item.document();
+            document.put("reason", reason);
+            return document;
+        }
+    }
+
+    private final Map<DefinitionSection, List<Item>> imported = new EnumMap<>(DefinitionSection.class);
+    private final List<Remark> skipped = new ArrayList<>();
+    private final List<Remark> warnings = new ArrayList<>();
+
+    void imported(DefinitionSection section, Item item) {
+        imported.computeIfAbsent(section, unused -> new ArrayList<>()).add(item);
+    }
+
+    void skipped(Item item, String reason) {
+        skipped.add(new Remark(item, reason));
+    }
+
+    void warn(Item item, String reason) {
+        warnings.add(new Remark(item, reason));
+    }
+
+    /** Whether something in the file is not in effect. */
+    boolean hasRemarks() {
+        return !skipped.isEmpty() || !warnings.isEmpty();
+    }
+
+    /** Such as "Imported 2 users, 10 queues. Skipped 1." */
+    private String summary() {
+        String counts = imported.entrySet().stream()
+                .map(section -> section.getKey().counted(section.getValue().size()))
+                .collect(Collectors.joining(", "));
+        return (imported.isEmpty() ? "Nothing was imported." : "Imported " + counts + ".")
+                + (skipped.isEmpty() ? "" : " Skipped " + skipped.size() + ".");
+    }
+
+    Map<String, Object> document() {
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put("complete", skipped.isEmpty());
+        document.put("summary", summary());
+        document.put(
+                "imported",
+                imported.values().stream()
+                        .flatMap(List::stream)
+                        .map(Item::document)
+                        .toList());
+        document.put("skipped", skipped.stream().map(Remark::document).toList());
+        document.put("warnings", warnings.stream().map(Remark::document).toList());
+        return document;
+    }
+
+    void log() {
+        imported.values()
+                .forEach(items -> LOG.info(
+                        "Imported {}{}",
+                        items.stream()
+                                .limit(MAX_LOGGED_NAMES)
+                                .map(Item::description)
+                                .collect(Collectors.joining(", ")),
+                        items.size() > MAX_LOGGED_NAMES ? " and " + (items.size() - MAX_LOGGED_NAMES) + " more" : ""));
+        skipped.forEach(remark -> LOG.warn("Not imported: {}: {}", remark.item.description, remark.reason));
+        warnings.forEach(remark -> LOG.warn("Not fully in effect: {}: {}", remark.item.description, remark.reason));
+        LOG.info("Definitions: {}", summary());
+    }
+}

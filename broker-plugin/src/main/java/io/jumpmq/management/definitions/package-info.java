@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.management.definitions;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,82 @@
+package io.jumpmq.management.http;
+
+import io.jumpmq.broker.AlarmException;
+import io.jumpmq.broker.catalog.NoQuorumException;
+import io.jumpmq.broker.catalog.OutcomeUnknownException;
+import io.jumpmq.broker.catalog.StaleEpochException;
+import io.jumpmq.broker.queue.QueueUnreachableException;
+import io.jumpmq.value.AmqpException;
+
+/** A request that cannot be carried out: its status, and the two texts of RabbitMQ's error documents. */
+public final class HttpError extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private static final int BAD_REQUEST = 400;
+    private static final int UNAUTHORIZED = 401;
+    private static final int NOT_FOUND = 404;
+    private static final int PRECONDITION_FAILED = 412;
+    private static final int INTERNAL_ERROR = 500;
+    private static final int SERVICE_UNAVAILABLE = 503;
+    private static final int GATEWAY_TIMEOUT = 504;
+    private static final int INSUFFICIENT_STORAGE = 507;
+
+    private final int status;
+    private final String error;
+
+    public HttpError(int status, String error, String reason) {
+        super(reason, null, false, false);
+        this.status = status;
+        this.error = error;
+    }
+
+    public static HttpError badRequest(String reason) {
+        return new HttpError(BAD_REQUEST, "bad_request", reason);
+    }
+
+    public static HttpError notFound() {
+        return new HttpError(NOT_FOUND, "Object Not Found", "Not Found");
+    }
+
+    public static HttpError notAuthorised(String reason) {
+        return new HttpError(UNAUTHORIZED, "not_authorised", reason);
+    }
+
+    /** As RabbitMQ's management answers what a channel would answer like this. */
+    public static HttpError of(AmqpException failure) {
+        String reason = String.valueOf(failure.getMessage());
+        if (failure instanceof StaleEpochException) {
+            return new HttpError(PRECONDITION_FAILED, "epoch_mismatch", reason);
+        }
+        if (failure instanceof NoQuorumException) {
+            return new HttpError(SERVICE_UNAVAILABLE, "no_quorum", reason);
+        }
+        if (failure instanceof OutcomeUnknownException) {
+            return new HttpError(GATEWAY_TIMEOUT, "outcome_unknown", reason);
+        }
+        if (failure instanceof QueueUnreachableException) {
+            return new HttpError(SERVICE_UNAVAILABLE, "unreachable", reason);
+        }
+        if (failure instanceof AlarmException) {
+            return new HttpError(SERVICE_UNAVAILABLE, "resource_alarm", reason);
+        }
+        return switch (failure.reply()) {
+            case NOT_FOUND -> new HttpError(NOT_FOUND, "not_found", reason);
+            case ACCESS_REFUSED -> notAuthorised("ACCESS_REFUSED - " + reason);
+            case RESOURCE_ERROR -> new HttpError(INSUFFICIENT_STORAGE, "insufficient_storage", reason);
+            case INTERNAL_ERROR -> new HttpError(INTERNAL_ERROR, "internal_error", reason);
+            default -> badRequest(reason);
+        };
+    }
+
+    public int status() {
+        return status;
+    }
+
+    public String error() {
+        return error;
+    }
+
+    public String reason() {
+        return String.valueOf(getMessage());
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.management.http;
+
+import org.jspecify.annotations.NullMarked;

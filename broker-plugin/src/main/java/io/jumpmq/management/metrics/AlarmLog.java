@@ -1,0 +1,78 @@
+package io.jumpmq.management.metrics;
+
+import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.management.api.NodeResources;
+import io.jumpmq.management.node.Node;
+import java.util.EnumSet;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs what the cores only count: the start and end of memory and disk alarms, and dropped messages. */
+public final class AlarmLog implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.alarm");
+
+    private static final Logger DROPS = LoggerFactory.getLogger("jumpmq.drops");
+
+    /** Alarms may come and go within milliseconds: the log has better things to tell than each of these. */
+    private static final long LOOK_MILLIS = 500;
+
+    private static final double MEGABYTE = 1 << 20;
+
+    private final Node node;
+    private final DropLog drops;
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "jumpmq-alarms");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    /** Those that are on, as far as the log knows. */
+    private final Set<Congestion> told = EnumSet.noneOf(Congestion.class);
+
+    /** Begins to look. */
+    @SuppressWarnings("FutureReturnValueIgnored") // It ends with the timer.
+    public AlarmLog(Node node) {
+        this.node = node;
+        this.drops = new DropLog(
+                node.broker().drops(), (level, line) -> DROPS.atLevel(level).log(line));
+        timer.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private synchronized void look() {
+        drops.report(node.clock().nowMillis());
+        Set<Congestion> alarms = node.broker().alarms();
+        tell(alarms, Congestion.MEMORY, "are taken by messages", "vm_memory_high_watermark");
+        tell(alarms, Congestion.DISK, "are free at " + node.dataDirectory(), "disk_free_limit");
+    }
+
+    /** Tells of one that has begun or ended. */
+    private void tell(Set<Congestion> alarms, Congestion alarm, String what, String setting) {
+        boolean begins = alarms.contains(alarm);
+        if (begins ? !told.add(alarm) : !told.remove(alarm)) {
+            return;
+        }
+        String resource = NodeResources.resource(alarm);
+        String figures = megabytes(NodeResources.value(node, alarm)) + " " + what + ", the limit is "
+                + megabytes(NodeResources.limit(node, alarm)) + " (" + setting + ")";
+        if (begins) {
+            LOG.warn("The {} alarm is on, publishers have to wait: {}", resource, figures);
+        } else {
+            LOG.info("The {} alarm is over: {}", resource, figures);
+        }
+    }
+
+    private static String megabytes(long bytes) {
+        return String.format(Locale.ROOT, "%,.1f MiB", bytes / MEGABYTE);
+    }
+
+    @Override
+    public synchronized void close() {
+        timer.shutdownNow();
+        drops.flush();
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.management.metrics;
+
+import org.jspecify.annotations.NullMarked;

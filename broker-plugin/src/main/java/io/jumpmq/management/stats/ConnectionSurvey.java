@@ -1,0 +1,57 @@
+package io.jumpmq.management.stats;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.session.ConnectionInfo;
+import io.jumpmq.session.Connections;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** Asks connections what they are, each on its loop, and a few at a time: messages have their turn in between. */
+final class ConnectionSurvey {
+    /** A loop's turn ends with the connection by which so many connections and channels are described. */
+    static final int PER_TURN = 256;
+
+    private ConnectionSurvey() {}
+
+    /** Tells of each that is still open, on the caller's thread, which is no loop's. */
+    static void forEach(Collection<Connections.Live> connections, Consumer<ConnectionInfo> action) {
+        Map<Loop, Queue<Connections.Live>> unasked = new LinkedHashMap<>();
+        for (Connections.Live connection : connections) {
+            unasked.computeIfAbsent(connection.loop(), unused -> new ArrayDeque<>())
+                    .add(connection);
+        }
+        while (!unasked.isEmpty()) {
+            List<CompletableFuture<List<ConnectionInfo>>> answers = new ArrayList<>();
+            unasked.forEach((loop, its) -> answers.add(
+                    CompletableFuture.supplyAsync(() -> describeSome(its), task -> runBehindSockets(loop, task))));
+            answers.forEach(answer -> Call.await(answer).forEach(action));
+            unasked.values().removeIf(Queue::isEmpty);
+        }
+    }
+
+    /** What is only submitted may be taken up in the very turn that has answered the question before. */
+    private static void runBehindSockets(Loop loop, Runnable task) {
+        loop.submit(later -> loop.schedule(later, 0), task);
+    }
+
+    private static List<ConnectionInfo> describeSome(Queue<Connections.Live> unasked) {
+        List<ConnectionInfo> described = new ArrayList<>();
+        int work = 0;
+        while (work < PER_TURN && !unasked.isEmpty()) {
+            ConnectionInfo connection = unasked.remove().describe();
+            if (connection != null) {
+                described.add(connection);
+                work += 1 + connection.channels().size();
+            }
+        }
+        return described;
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.management.stats;
+
+import org.jspecify.annotations.NullMarked;

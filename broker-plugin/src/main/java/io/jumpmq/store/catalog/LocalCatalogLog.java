@@ -1,0 +1,158 @@
+package io.jumpmq.store.catalog;
+
+import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.catalog.CatalogRecorder;
+import io.jumpmq.broker.catalog.RefusedCommandException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The catalog's order on a node of its own: that in which it is asked. Who waits for a decision is answered when it is flushed, for
+ * which the store's threads see.
+ */
+public final class LocalCatalogLog implements CatalogLog {
+    /** Whoever has waited longer for the disk is told so, after twice as long at the latest. */
+    private static final long PATIENCE_MILLIS = 15_000;
+
+    private final CatalogRecorder recorder;
+
+    /** Who waits for a flush. */
+    private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
+
+    private @Nullable Machine machine;
+    private volatile @Nullable Throwable failure;
+
+    /** Whether somebody will see how long the others have waited. */
+    private boolean watching;
+
+    /** Told by identity. */
+    private static final class Waiting {
+        private final List<Outcome> outcomes;
+        private final Consumer<List<Outcome>> answer;
+
+        /** Whether it waited already when that was looked at last. On the catalog's loop. */
+        private boolean isLate;
+
+        Waiting(List<Outcome> outcomes, Consumer<List<Outcome>> answer) {
+            this.outcomes = outcomes;
+            this.answer = answer;
+        }
+    }
+
+    public LocalCatalogLog(CatalogRecorder recorder) {
+        this.recorder = recorder;
+    }
+
+    @Override
+    public void attach(Machine newMachine) {
+        machine = newMachine;
+    }
+
+    private Machine machine() {
+        return Objects.requireNonNull(machine, "attached");
+    }
+
+    @Override
+    public void propose(Batch batch, Consumer<Outcome> answer) {
+        carryOut(List.of(batch), outcomes -> answer.accept(outcomes.get(0)));
+    }
+
+    /** One flush for all of them. */
+    @Override
+    public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
+        carryOut(batch.each(), answer);
+    }
+
+    private void carryOut(List<Batch> batches, Consumer<List<Outcome>> answer) {
+        List<Outcome> outcomes = new ArrayList<>();
+        boolean durable = false;
+        for (Batch batch : batches) {
+            Decision decision;
+            try {
+                decision = machine().decide(batch);
+            } catch (RefusedCommandException e) {
+                outcomes.add(new Outcome.Refused(e.index(), e.reason()));
+                break;
+            }
+            Outcome outcome = record(decision);
+            outcomes.add(outcome);
+            durable |= decision.durable() && !outcome.changes().isEmpty();
+            if (!(outcome instanceof Outcome.Committed)) {
+                break;
+            }
+        }
+        if (durable) {
+            answerWhenFlushed(new Waiting(outcomes, answer));
+        } else {
+            answer.accept(outcomes);
+        }
+        recorder.compact(machine());
+    }
+
+    private Outcome record(Decision decision) {
+        Outcome tooLarge = decision.tooLarge();
+        if (tooLarge != null) {
+            return tooLarge;
+        }
+        try {
+            return decision.changes().isEmpty() || recorder.record(decision, machine())
+                    ? new Outcome.Committed(decision.changes())
+                    : Outcome.noRoom();
+        } catch (IOException e) {
+            return failed(e);
+        }
+    }
+
+    private void answerWhenFlushed(Waiting one) {
+        waiting.add(one);
+        recorder.whenFlushed(() -> tell(one, one.outcomes));
+        Throwable failed = failure;
+        if (failed != null) {
+            tellAll(one, failed(failed)); // Nobody flushes any more.
+        } else if (!watching) {
+            watching = true;
+            machine().schedule(this::watch, PATIENCE_MILLIS);
+        }
+    }
+
+    /** Answers those that have waited for so long, or up to twice as long. */
+    private void watch() {
+        for (Waiting one : waiting) {
+            if (one.isLate) {
+                tellAll(one, new Outcome.Unknown("the disk is slow, and has not taken it in time"));
+            }
+            one.isLate = true;
+        }
+        watching = !waiting.isEmpty();
+        if (watching) {
+            machine().schedule(this::watch, PATIENCE_MILLIS);
+        }
+    }
+
+    private static Outcome failed(Throwable cause) {
+        return new Outcome.Failed("the store has failed: " + cause.getMessage());
+    }
+
+    private void tellAll(Waiting one, Outcome outcome) {
+        tell(one, Collections.nCopies(one.outcomes.size(), outcome));
+    }
+
+    private void tell(Waiting one, List<Outcome> outcomes) {
+        if (waiting.remove(one)) {
+            one.answer.accept(outcomes);
+        }
+    }
+
+    /** The disk has failed, and nobody knows what is flushed: tells all that wait. Any thread. */
+    public void fail(Throwable cause) {
+        failure = cause;
+        waiting.forEach(one -> tellAll(one, failed(cause)));
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.store.catalog;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,51 @@
+package io.jumpmq.store.disk;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Directories that survive a power loss. A name is an entry of the directory above it, and is durable only once that is flushed. */
+final class Directories {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
+
+    private Directories() {}
+
+    /** Creates a directory and its missing ancestors, and flushes the entry of each. Returns the directory. */
+    static Path create(Path directory, FileAttribute<?>... attributes) throws IOException {
+        Path absolute = directory.toAbsolutePath();
+        Path existing = absolute;
+        while (!Files.exists(existing) && existing.getParent() != null) {
+            existing = existing.getParent();
+        }
+        Files.createDirectories(directory, attributes);
+        for (Path made = absolute; made != null && !made.equals(existing); made = made.getParent()) {
+            flushEntry(made);
+        }
+        try {
+            flushEntry(existing); // An operator, or a start that was killed, may have made it a moment ago.
+        } catch (IOException e) {
+            // What lies above is not the store's: it may be unreadable, or on a read-only file system.
+            LOG.debug("Cannot flush the directory above {}: {}", existing, e.toString());
+        }
+        return directory;
+    }
+
+    private static void flushEntry(Path directory) throws IOException {
+        Path parent = directory.toRealPath().getParent();
+        if (parent != null) {
+            flush(parent);
+        }
+    }
+
+    /** Makes the names in a directory durable. */
+    static void flush(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+}

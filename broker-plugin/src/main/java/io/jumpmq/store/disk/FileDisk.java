@@ -1,0 +1,243 @@
+package io.jumpmq.store.disk;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A directory of the file system. What goes wrong is told with the file's name. */
+public final class FileDisk implements Disk {
+    private static final String UNFINISHED = ".tmp";
+    private static final int ZEROS = 256 << 10;
+
+    /** A disk does one thing after the other: a confirm waits behind so much of a new file, and not behind all of it. */
+    private static final int ZEROS_PER_FLUSH = 4 * ZEROS;
+
+    private final Path directory;
+
+    /** Whether the directory may have to be made before the first file. */
+    private boolean isMissing;
+
+    private volatile @Nullable FileStore fileStore;
+
+    private FileDisk(Path directory, boolean isMissing) {
+        this.directory = directory;
+        this.isMissing = isMissing;
+    }
+
+    /** The directory is made if it is not there. */
+    public FileDisk(Path directory) throws IOException {
+        this(directory, true);
+        make();
+    }
+
+    /** The directory is made with its first file. */
+    public static FileDisk madeWhenNeeded(Path directory) {
+        return new FileDisk(directory, !Files.isDirectory(directory));
+    }
+
+    private void make() throws IOException {
+        try {
+            Directories.create(directory);
+            isMissing = false;
+        } catch (IOException e) {
+            throw FileFailure.of(directory, "made", e);
+        }
+    }
+
+    @Override
+    public List<String> list() throws IOException {
+        if (isMissing) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(Files::isRegularFile)
+                    .map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> !name.endsWith(UNFINISHED))
+                    .toList();
+        } catch (IOException e) {
+            throw FileFailure.of(directory, "listed", e);
+        }
+    }
+
+    @Override
+    public File create(String name, long size, ByteBuffer head) throws IOException {
+        put(name, channel -> {
+            // Blocks that are really there, so that flushing what is written to them changes no more than their
+            // contents.
+            ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZEROS, size));
+            for (long at = 0; at < size; at += zeros.limit()) {
+                zeros.clear().limit((int) Math.min(zeros.capacity(), size - at));
+                writeFully(channel, zeros, at);
+                if (at > 0 && at % ZEROS_PER_FLUSH == 0) {
+                    channel.force(false);
+                }
+            }
+            writeFully(channel, head, 0);
+        });
+        return open(name);
+    }
+
+    @Override
+    public File open(String name) throws IOException {
+        Path file = directory.resolve(name);
+        try {
+            return new ChannelFile(file, FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE));
+        } catch (IOException e) {
+            throw FileFailure.of(file, "opened", e);
+        }
+    }
+
+    @Override
+    public void delete(String name) throws IOException {
+        Path file = directory.resolve(name);
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            throw FileFailure.of(file, "deleted", e);
+        }
+    }
+
+    @Override
+    public void replace(String name, ByteBuffer content) throws IOException {
+        put(name, channel -> writeFully(channel, content, 0));
+    }
+
+    /** Writes what a file is to hold. */
+    private interface Filling {
+        void fill(FileChannel channel) throws IOException;
+    }
+
+    /** Writes and flushes it under another name first: there is the whole of it, or what was there before. */
+    private void put(String name, Filling filling) throws IOException {
+        if (isMissing) {
+            make();
+        }
+        Path file = directory.resolve(name);
+        Path unfinished = directory.resolve(name + UNFINISHED);
+        try (FileChannel channel = FileChannel.open(
+                unfinished,
+                StandardOpenOption.CREATE,
+                StandardOpenOption.TRUNCATE_EXISTING,
+                StandardOpenOption.WRITE)) {
+            filling.fill(channel);
+            channel.force(true);
+        } catch (IOException e) {
+            NotWrittenException told = new NotWrittenException(FileFailure.text(file, "written", e), e);
+            try {
+                Files.deleteIfExists(unfinished); // It may have taken the room that others need.
+            } catch (IOException again) {
+                told.addSuppressed(again);
+            }
+            throw told;
+        }
+        try {
+            if (Files.isDirectory(file)) {
+                Files.move(file, free(name + DAMAGED_SUFFIX)); // It is none of the store's, and in its way.
+            }
+            Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Directories.flush(directory);
+        } catch (IOException e) {
+            throw FileFailure.of(file, "made or replaced", e);
+        }
+    }
+
+    /** This name, or one like it that nothing has. */
+    private Path free(String name) {
+        Path free = directory.resolve(name);
+        for (int copy = 2; Files.exists(free); copy++) {
+            free = directory.resolve(name + "." + copy);
+        }
+        return free;
+    }
+
+    @Override
+    public long usableBytes() throws IOException {
+        try {
+            FileStore known = fileStore;
+            if (known == null) {
+                known = Files.getFileStore(directory); // Reads the table of all that is mounted.
+                fileStore = known;
+            }
+            return known.getUsableSpace();
+        } catch (IOException e) {
+            throw FileFailure.of(directory, "asked how much room it has", e);
+        }
+    }
+
+    private static void writeFully(FileChannel channel, ByteBuffer from, long at) throws IOException {
+        long position = at;
+        while (from.hasRemaining()) {
+            position += channel.write(from, position);
+        }
+    }
+
+    private record ChannelFile(Path path, FileChannel channel) implements File {
+        @Override
+        public String name() {
+            return String.valueOf(path.getFileName());
+        }
+
+        @Override
+        public long size() throws IOException {
+            return channel.size();
+        }
+
+        @Override
+        public void read(ByteBuffer into, long at) throws IOException {
+            long position = at;
+            while (into.hasRemaining()) {
+                int read;
+                try {
+                    read = channel.read(into, position);
+                } catch (IOException e) {
+                    throw FileFailure.of(path, "read", e);
+                }
+                if (read < 0) {
+                    throw new EOFException(path + " ends at " + position);
+                }
+                position += read;
+            }
+        }
+
+        @Override
+        public void write(ByteBuffer from, long at) throws IOException {
+            try {
+                writeFully(channel, from, at);
+            } catch (IOException e) {
+                throw FileFailure.of(path, "written", e);
+            }
+        }
+
+        @Override
+        public void flush() throws IOException {
+            try {
+                channel.force(false);
+            } catch (IOException e) {
+                throw FileFailure.of(path, "flushed", e);
+            }
+        }
+
+        @Override
+        public void truncate(long size) throws IOException {
+            try {
+                channel.truncate(size);
+            } catch (IOException e) {
+                throw FileFailure.of(path, "cut", e);
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            channel.close();
+        }
+    }
+}

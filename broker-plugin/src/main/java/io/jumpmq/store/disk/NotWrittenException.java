@@ -1,0 +1,13 @@
+package io.jumpmq.store.disk;
+
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** A file could not be made or replaced, mostly for want of room; everything is as it was before. */
+public final class NotWrittenException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    public NotWrittenException(String message, @Nullable Throwable cause) {
+        super(message, cause);
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.store.disk;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.store.format;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,256 @@
+package io.jumpmq.store.messages;
+
+import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.broker.queue.LogListener.Died;
+import io.jumpmq.broker.queue.LogListener.Recovered;
+import io.jumpmq.store.format.Records;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.format.Watermark;
+import io.jumpmq.store.messages.MessageSegments.Slot;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
+import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Where the messages of all queues are, and how much of each segment they take. */
+public final class MessageIndex {
+    /** How much {@link #classify} reads at a time. */
+    private static final int CLASSIFIED_BYTES = 1 << 20;
+
+    private final SegmentTable segments;
+    private final Map<Long, QueueIndex> queues = new ConcurrentHashMap<>();
+    private final Quarantine setAside = new Quarantine();
+    private final QueueIndex.Replaced free = this::free;
+    private long liveBytes;
+    private boolean stoppedInOrder;
+
+    MessageIndex(SegmentTable segments) {
+        this.segments = segments;
+    }
+
+    static long place(Segment segment, long offset) {
+        return segment.number << Integer.SIZE | offset;
+    }
+
+    public static long offset(long place) {
+        return place & 0xffff_ffffL;
+    }
+
+    /** Messages that cannot be read any more, and what is known of them. */
+    public Quarantine setAside() {
+        return setAside;
+    }
+
+    /** Bytes of records of messages that are there. Any thread; a moment old. */
+    public long liveBytes() {
+        return liveBytes;
+    }
+
+    // What was found when the log was opened.
+
+    /** For recovery: whether the broker stopped in order, as far as has been read. */
+    void stoppedInOrder(boolean inOrder) {
+        stoppedInOrder = inOrder;
+    }
+
+    /** What there is of a queue. */
+    public Recovered recovered(long queue) {
+        QueueIndex index = queues.get(queue);
+        if (index == null || index.count() == 0) {
+            return Recovered.NOTHING;
+        }
+        List<Died> dead = index.dead();
+        Set<Long> deadPositions = dead.stream().map(Died::position).collect(Collectors.toSet());
+        LongSummaryStatistics urgent = new LongSummaryStatistics();
+        index.visit(0, mark -> mark == DeliveryState.HIGH, (position, place, size, body) -> {
+            if (!deadPositions.contains(position)) {
+                urgent.accept(body);
+            }
+            return true;
+        });
+        return new Recovered(
+                index.first(),
+                index.last(),
+                index.count() - dead.size(),
+                index.bodyBytes() - dead.stream().mapToLong(Died::bodyBytes).sum(),
+                stoppedInOrder ? index.seen : Long.MAX_VALUE,
+                dead,
+                (int) urgent.getCount(),
+                urgent.getSum());
+    }
+
+    /** Reads those messages of a queue whose urgency is not known, and marks them. One that cannot be read counts as normal. */
+    public void classify(long queue, SlotReader reader) {
+        List<Slot> slots = findUnmarked(queue, 0);
+        while (!slots.isEmpty()) {
+            QueueIndex index = of(queue);
+            SlotReader.Read read = reader.read(slots);
+            read.messages()
+                    .forEach(one -> index.returned(
+                            one.position(), DeliveryState.withMark(0, DeliveryState.markOf(one.message()))));
+            read.damaged()
+                    .forEach(slot -> index.returned(slot.position(), DeliveryState.withMark(0, DeliveryState.NORMAL)));
+            slots = findUnmarked(queue, slots.get(slots.size() - 1).position() + 1);
+        }
+    }
+
+    private List<Slot> findUnmarked(long queue, long from) {
+        return find(queue, from, mark -> mark == DeliveryState.UNMARKED, Integer.MAX_VALUE, CLASSIFIED_BYTES);
+    }
+
+    /** The highest queue number that is known here. */
+    public long highestQueue() {
+        return queues.keySet().stream().mapToLong(Long::longValue).max().orElse(0);
+    }
+
+    /** The ids of all queues that have messages here. */
+    public Set<Long> queues() {
+        return Set.copyOf(queues.keySet());
+    }
+
+    /** Where the foremost of a queue's messages lies; null when it has none. */
+    public @Nullable Watermark firstPlace(long queue) {
+        long[] first = {Long.MAX_VALUE};
+        QueueIndex index = queues.get(queue);
+        if (index != null) {
+            index.visit(0, (position, place, size, body) -> {
+                first[0] = Math.min(first[0], place);
+                return true;
+            });
+        }
+        return first[0] == Long.MAX_VALUE ? null : new Watermark(first[0] >>> Integer.SIZE, offset(first[0]));
+    }
+
+    // What comes, moves and goes.
+
+    /** The index of a queue, a new one if need be. */
+    QueueIndex of(long queue) {
+        return queues.computeIfAbsent(queue, unused -> new QueueIndex());
+    }
+
+    /** The index of a queue; null when nothing is known of it. */
+    public @Nullable QueueIndex known(long queue) {
+        return queues.get(queue);
+    }
+
+    /**
+     * A message is there, and no longer where it was before, if it was.
+     *
+     * @return its queue's index
+     */
+    QueueIndex put(long queue, long position, Segment segment, long offset, int size, int bodyBytes) {
+        QueueIndex index = of(queue);
+        index.put(position, place(segment, offset), size, bodyBytes, free);
+        segment.liveBytes += size;
+        liveBytes += size;
+        return index;
+    }
+
+    private void free(long place, int size) {
+        Segment segment = segments.get(place >>> Integer.SIZE);
+        if (segment != null) {
+            segment.liveBytes -= size;
+        }
+        liveBytes -= size;
+    }
+
+    /** Forgets a message; false when it is not there. */
+    boolean remove(long queue, long position) {
+        QueueIndex index = queues.get(queue);
+        long place = index == null ? QueueIndex.NOWHERE : index.place(position);
+        if (index == null || place == QueueIndex.NOWHERE) {
+            return false;
+        }
+        free(place, index.size(position));
+        index.remove(position);
+        setAside.remove(queue, position);
+        return true;
+    }
+
+    /** Forgets all messages of a queue from one position to another, and tells which these were. */
+    void removeRange(long queue, long first, long last, LongConsumer removed) {
+        QueueIndex index = queues.get(queue);
+        if (index == null) {
+            return;
+        }
+        long[] some = new long[Records.MAX_DELETIONS];
+        int[] count = {Records.MAX_DELETIONS};
+        while (count[0] == Records.MAX_DELETIONS) {
+            count[0] = 0;
+            index.visit(first, (position, place, size, body) -> {
+                if (position > last) {
+                    return false;
+                }
+                free(place, size);
+                some[count[0]++] = position;
+                return count[0] < Records.MAX_DELETIONS;
+            });
+            for (int i = 0; i < count[0]; i++) {
+                index.remove(some[i]);
+                setAside.remove(queue, some[i]);
+                removed.accept(some[i]);
+            }
+        }
+    }
+
+    /** Forgets a queue with all its messages. */
+    void removeQueue(long queue) {
+        setAside.remove(queue);
+        QueueIndex index = queues.remove(queue);
+        if (index != null) {
+            index.visit(0, (position, place, size, body) -> {
+                free(place, size);
+                return true;
+            });
+        }
+    }
+
+    // Where to read.
+
+    /** Where the next messages of a queue with certain {@linkplain DeliveryState#mark marks} are, from a position on; at least one if there is any. */
+    List<Slot> find(long queue, long from, IntPredicate marks, int maxMessages, int maxBytes) {
+        List<Slot> found = new ArrayList<>();
+        QueueIndex index = queues.get(queue);
+        if (index != null) {
+            long[] bytes = {0};
+            index.visit(from, marks, (position, place, size, body) -> {
+                Segment segment = segments.get(place >>> Integer.SIZE);
+                if (segment == null) {
+                    throw new IllegalStateException("message " + position + " of queue " + queue + " is nowhere");
+                }
+                if (!found.isEmpty() && bytes[0] + size > maxBytes) {
+                    return false;
+                }
+                found.add(new Slot(
+                        position,
+                        segment,
+                        offset(place),
+                        size,
+                        body,
+                        index.deliveryCount(position),
+                        setAside.contains(queue, position)));
+                bytes[0] += size;
+                return found.size() < maxMessages;
+            });
+        }
+        return found;
+    }
+
+    /** The messages that lie between two offsets. Looks at all there are: for damage only. */
+    public List<DamagedMessage> messagesIn(Segment segment, long from, long to) {
+        List<DamagedMessage> found = new ArrayList<>();
+        queues.forEach((queue, index) -> index.visit(0, (position, place, size, body) -> {
+            if (place >= place(segment, from) && place < place(segment, to)) {
+                found.add(new DamagedMessage(queue, position, segment.file.name(), offset(place)));
+            }
+            return true;
+        }));
+        return found;
+    }
+}

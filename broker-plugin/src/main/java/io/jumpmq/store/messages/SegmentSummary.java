@@ -1,0 +1,194 @@
+package io.jumpmq.store.messages;
+
+import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.store.format.Records;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.format.Varints;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.CRC32C;
+
+/**
+ * What a restart has to know of a sealed segment, in a small file beside it, so that it need not be read. Made anew from
+ * the segment when it is missing or not whole. Steps in the order of the records, then the segment's number and end, and a
+ * CRC-32C.
+ */
+public final class SegmentSummary {
+    public static final String SUFFIX = ".sum";
+
+    /** Told of each step, in order. */
+    interface Reader {
+        void message(long queue, long position, long offset, int size, int bodyBytes, int deliveryCount);
+
+        void deleted(long queue, long position);
+
+        void rangeDeleted(long queue, long first, long last);
+
+        void queueDeleted(long queue);
+
+        void returned(long queue, long position, int deliveryCount);
+
+        void damaged(DamagedMessage message, long offset, int size, int bodyBytes);
+    }
+
+    private static final int TRAILER = Long.BYTES + Long.BYTES + Integer.BYTES;
+
+    private SegmentSummary() {}
+
+    public static String name(long number) {
+        return Segment.name(number) + SUFFIX;
+    }
+
+    public static boolean isSummary(String name) {
+        return name.endsWith(SUFFIX);
+    }
+
+    static void message(Varints out, long queue, long position, long offset, int size, int body, int deliveries) {
+        out.put(Records.MESSAGE);
+        out.put(queue);
+        out.put(position);
+        out.put(offset / Records.ALIGNMENT);
+        out.put(size / Records.ALIGNMENT);
+        out.put(body);
+        out.put(Integer.toUnsignedLong(deliveries));
+    }
+
+    static void deleted(Varints out, long queue, long position) {
+        out.put(Records.DELETED);
+        out.put(queue);
+        out.put(position);
+    }
+
+    static void rangeDeleted(Varints out, long queue, long first, long last) {
+        out.put(Records.RANGE_DELETED);
+        out.put(queue);
+        out.put(first);
+        out.put(last);
+    }
+
+    static void queueDeleted(Varints out, long queue) {
+        out.put(Records.QUEUE_DELETED);
+        out.put(queue);
+    }
+
+    static void returned(Varints out, long queue, long position, int deliveries) {
+        out.put(Records.RETURNED);
+        out.put(queue);
+        out.put(position);
+        out.put(deliveries);
+    }
+
+    static void damaged(Varints out, DamagedMessage message, long offset, int size, int body) {
+        out.put(Records.DAMAGED);
+        out.put(message.queue());
+        out.put(message.position());
+        out.put(Segment.number(message.file()));
+        out.put(message.offset() / Records.ALIGNMENT);
+        out.put(offset / Records.ALIGNMENT);
+        out.put(size / Records.ALIGNMENT);
+        out.put(body);
+    }
+
+    /** The file's content. */
+    public static ByteBuffer file(byte[] steps, long number, long end) {
+        ByteBuffer out = ByteBuffer.allocate(steps.length + TRAILER);
+        out.put(steps).putLong(number).putLong(end);
+        CRC32C crc = new CRC32C();
+        crc.update(out.duplicate().flip());
+        return out.putInt((int) crc.getValue()).flip();
+    }
+
+    /** Whether a file's content is whole and about this segment up to this end. */
+    static boolean isWhole(ByteBuffer in, long number, long end) {
+        int length = in.limit();
+        if (length < TRAILER) {
+            return false;
+        }
+        CRC32C crc = new CRC32C();
+        crc.update(in.duplicate().position(0).limit(length - Integer.BYTES));
+        return in.getInt(length - Integer.BYTES) == (int) crc.getValue()
+                && in.getLong(length - TRAILER) == number
+                && in.getLong(length - TRAILER + Long.BYTES) == end;
+    }
+
+    /** A message that a segment held when it was sealed. */
+    public record Message(long queue, long position, long offset) {}
+
+    /** What a segment held when it was sealed; nothing when the file's content is not whole or not about it. */
+    public static Collection<Message> messages(ByteBuffer in, long number) {
+        if (in.limit() < TRAILER || !isWhole(in, number, in.getLong(in.limit() - TRAILER + Long.BYTES))) {
+            return List.of();
+        }
+        Map<List<Long>, Message> messages = new LinkedHashMap<>();
+        read(in, new Reader() {
+            @Override
+            public void message(long queue, long position, long offset, int size, int bodyBytes, int deliveryCount) {
+                messages.put(List.of(queue, position), new Message(queue, position, offset));
+            }
+
+            @Override
+            public void damaged(DamagedMessage message, long offset, int size, int bodyBytes) {
+                message(message.queue(), message.position(), offset, size, bodyBytes, 0);
+            }
+
+            @Override
+            public void deleted(long queue, long position) {
+                messages.remove(List.of(queue, position));
+            }
+
+            @Override
+            public void rangeDeleted(long queue, long first, long last) {
+                messages.values()
+                        .removeIf(message ->
+                                message.queue == queue && message.position >= first && message.position <= last);
+            }
+
+            @Override
+            public void queueDeleted(long queue) {
+                messages.values().removeIf(message -> message.queue == queue);
+            }
+
+            @Override
+            public void returned(long queue, long position, int deliveryCount) {
+                // It is there as before.
+            }
+        });
+        return messages.values();
+    }
+
+    /** Reads the steps of a file that {@linkplain #isWhole is whole}. */
+    static void read(ByteBuffer file, Reader reader) {
+        ByteBuffer in = file.duplicate().limit(file.limit() - TRAILER);
+        while (in.hasRemaining()) {
+            switch (in.get()) {
+                case Records.MESSAGE ->
+                    reader.message(
+                            Varints.get(in),
+                            Varints.get(in),
+                            Varints.get(in) * Records.ALIGNMENT,
+                            (int) Varints.get(in) * Records.ALIGNMENT,
+                            (int) Varints.get(in),
+                            (int) Varints.get(in));
+                case Records.DELETED -> reader.deleted(Varints.get(in), Varints.get(in));
+                case Records.RANGE_DELETED -> reader.rangeDeleted(Varints.get(in), Varints.get(in), Varints.get(in));
+                case Records.QUEUE_DELETED -> reader.queueDeleted(Varints.get(in));
+                case Records.RETURNED -> reader.returned(Varints.get(in), Varints.get(in), (int) Varints.get(in));
+                case Records.DAMAGED ->
+                    reader.damaged(
+                            new DamagedMessage(
+                                    Varints.get(in),
+                                    Varints.get(in),
+                                    Segment.name(Varints.get(in)),
+                                    Varints.get(in) * Records.ALIGNMENT),
+                            Varints.get(in) * Records.ALIGNMENT,
+                            (int) Varints.get(in) * Records.ALIGNMENT,
+                            (int) Varints.get(in));
+                default -> throw new BufferUnderflowException();
+            }
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.store.messages;
+
+import org.jspecify.annotations.NullMarked;

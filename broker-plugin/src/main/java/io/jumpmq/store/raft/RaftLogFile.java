@@ -1,0 +1,93 @@
+package io.jumpmq.store.raft;
+
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.format.Records;
+import io.jumpmq.store.format.Segment;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * One generation of the consensus log. Behind its last record are zeros, so that the disk has given the room: what may not fail for want
+ * of it, such as a vote, always finds some.
+ */
+final class RaftLogFile implements AutoCloseable {
+    private static final int ZEROS = 256 << 10;
+
+    final long number;
+    private final Disk disk;
+    private final Disk.File file;
+    private final Records records = new Records();
+    private long end = Segment.HEAD_BYTES;
+    private long allocated;
+
+    private RaftLogFile(Disk disk, long number, Disk.File file, long allocated) {
+        this.disk = disk;
+        this.number = number;
+        this.file = file;
+        this.allocated = allocated;
+    }
+
+    /**
+     * Makes an empty one.
+     *
+     * @throws NotWrittenException when the disk has no room for it
+     */
+    static RaftLogFile create(Disk disk, long number, long size) throws IOException {
+        return new RaftLogFile(disk, number, disk.create(Segment.name(number), size, Segment.head(number)), size);
+    }
+
+    /** Where the next record goes. */
+    long end() {
+        return end;
+    }
+
+    /** Size of the file. */
+    long allocated() {
+        return allocated;
+    }
+
+    /**
+     * Makes the file as long as this, if it is shorter.
+     *
+     * @return false: the disk has no room for it
+     */
+    boolean grow(long size) throws IOException {
+        if (size - allocated > disk.usableBytes()) {
+            return false;
+        }
+        while (allocated < size) {
+            ByteBuffer zeros = ByteBuffer.allocate((int) Math.min(size - allocated, ZEROS));
+            int length = zeros.limit();
+            file.write(zeros, allocated);
+            allocated += length;
+        }
+        return true;
+    }
+
+    /** Writes records with one call. */
+    void append(List<byte[]> payloads) throws IOException {
+        int size = 0;
+        for (byte[] payload : payloads) {
+            size += Records.padded(Records.ENVELOPE + payload.length);
+        }
+        ByteBuffer out = ByteBuffer.allocate(size);
+        for (byte[] payload : payloads) {
+            int start = out.position();
+            out.position(start + Records.ENVELOPE).put(payload);
+            records.seal(out, start, number, end + start);
+        }
+        file.write(out.flip(), end);
+        end += size;
+        allocated = Math.max(allocated, end);
+    }
+
+    void flush() throws IOException {
+        file.flush();
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}

@@ -1,0 +1,191 @@
+package io.jumpmq.store.raft;
+
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.format.DamageHandler;
+import io.jumpmq.store.format.Manifest;
+import io.jumpmq.store.format.Records;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.format.SegmentScan;
+import io.jumpmq.store.format.Watermark;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Finds what the files of the consensus log hold; changes nothing. */
+public final class RaftRecovery {
+    /** Why a log that has lost something is of no use, and what to do. */
+    public static final String UNSAFE =
+            ". With it the node could vote twice in a term, or deny what it has agreed to. A repair makes it a new"
+                    + " node on its own that keeps its queues and their messages; have the cluster forget the old one";
+
+    private final Disk disk;
+    private final DamageHandler damage;
+    private final Found found = new Found();
+
+    /** What was found, in the engine's own encoding. */
+    public static final class Found {
+        /** 0: nothing was recorded yet. */
+        public long generation;
+
+        /** The last payload of each kind of which only that counts, by type. */
+        final TreeMap<Byte, byte[]> latest = new TreeMap<>();
+
+        /** Log index of the snapshot; 0: there is none. */
+        long snapshotIndex;
+
+        /** The parts of the snapshot. */
+        final List<byte[]> snapshot = new ArrayList<>();
+
+        /** Those that follow the snapshot. */
+        final TreeMap<Long, byte[]> entries = new TreeMap<>();
+
+        /** Whether there is nothing of a log. */
+        public boolean isNew() {
+            return generation == 0;
+        }
+
+        /** Whose log it is; null: nobody knows. */
+        public @Nullable NodeId owner() {
+            byte[] payload = latest.get(Records.OWNER);
+            if (payload == null) {
+                return null;
+            }
+            ByteBuffer in = ByteBuffer.wrap(payload);
+            return NodeId.of(in.getLong(1), in.getLong(1 + Long.BYTES));
+        }
+
+        /** What the engine wrote last of a kind; null: nothing. */
+        byte @Nullable [] latest(byte type) {
+            byte[] payload = latest.get(type);
+            return payload == null
+                    ? null
+                    : Arrays.copyOfRange(payload, Records.minLength(ByteBuffer.wrap(payload), 0), payload.length);
+        }
+
+        private long lastIndex() {
+            return entries.isEmpty() ? snapshotIndex : entries.lastKey();
+        }
+    }
+
+    private RaftRecovery(Disk disk, DamageHandler damage) {
+        this.disk = disk;
+        this.damage = damage;
+    }
+
+    /**
+     * Reads the files.
+     *
+     * @param damage told of what is wrong with them
+     */
+    public static Found read(Disk disk, DamageHandler damage) throws IOException {
+        RaftRecovery recovery = new RaftRecovery(disk, damage);
+        recovery.read();
+        return recovery.found;
+    }
+
+    private void read() throws IOException {
+        List<String> names = disk.list();
+        if (!names.contains(Manifest.NAME)) {
+            if (names.stream().anyMatch(name -> Segment.number(name) > 0)) {
+                damage.found(Manifest.NAME, 0, "the file is missing, and those that it should name are there" + UNSAFE);
+            }
+            return;
+        }
+        Manifest[] manifest = new Manifest[1];
+        Watermark[] flushed = new Watermark[1];
+        boolean isWhole = damage.unless(() -> manifest[0] = Manifest.read(disk));
+        isWhole &= damage.unless(() -> flushed[0] = Watermark.read(disk));
+        if (isWhole) {
+            read(Objects.requireNonNull(manifest[0]), Objects.requireNonNull(flushed[0]));
+        }
+    }
+
+    private void read(Manifest manifest, Watermark flushed) throws IOException {
+        found.generation = manifest.last();
+        if (found.isNew()) {
+            return;
+        }
+        String name = Segment.name(found.generation);
+        if (!disk.list().contains(name)) {
+            damage.found(name, 0, "the file is missing" + UNSAFE);
+            return;
+        }
+        try (Disk.File file = disk.open(name)) {
+            damage.unless(() -> Segment.checkHead(file, found.generation));
+            read(file, Math.max(manifest.snapshotBytes(), flushed.endIn(found.generation)));
+        }
+    }
+
+    /**
+     * Reads a file's records.
+     *
+     * @param end it has records up to there at least
+     */
+    private void read(Disk.File file, long end) throws IOException {
+        SegmentScan scan = new SegmentScan(file, found.generation, Segment.HEAD_BYTES, file.size());
+        while (scan.next()) {
+            if (!isTaken(scan.buffer().slice(scan.payloadAt(), scan.length()))) {
+                damage.found(file.name(), scan.offset(), "a record that does not follow from those before it" + UNSAFE);
+                return;
+            }
+        }
+        if (scan.offset() < end || scan.isMoreKnownFlushed()) {
+            damage.found(file.name(), scan.offset(), "there is no whole record, and more had been flushed" + UNSAFE);
+        }
+    }
+
+    /** Takes a record; false: it makes no sense where it is. */
+    private boolean isTaken(ByteBuffer payload) {
+        byte type = payload.get(0);
+        if (payload.limit() < Records.minLength(payload, 0) || (found.latest.isEmpty() && type != Records.OWNER)) {
+            return false;
+        }
+        return switch (type) {
+            case Records.OWNER, Records.PARTICIPANT, Records.FOUNDERS, Records.VOTE -> {
+                found.latest.put(type, rest(payload));
+                yield true;
+            }
+            case Records.SNAPSHOT -> isNextPart(payload.position(1));
+            case Records.ENTRY -> isNextEntry(payload.position(1));
+            case Records.GIVEN_UP -> {
+                found.entries.tailMap(payload.getLong(1)).clear();
+                yield payload.getLong(1) > found.snapshotIndex;
+            }
+            case Records.FLUSHED -> true;
+            default -> false;
+        };
+    }
+
+    /** A snapshot lies in front of what follows it, its parts in their order. */
+    private boolean isNextPart(ByteBuffer in) {
+        long index = in.getLong();
+        in.getLong();
+        boolean isNext = in.getLong() == found.snapshot.size()
+                && found.entries.isEmpty()
+                && (found.snapshot.isEmpty() || index == found.snapshotIndex);
+        in.getLong();
+        found.snapshotIndex = index;
+        found.snapshot.add(rest(in));
+        return isNext;
+    }
+
+    private boolean isNextEntry(ByteBuffer in) {
+        long index = in.getLong();
+        in.getLong();
+        boolean isNext = index == found.lastIndex() + 1;
+        found.entries.put(index, rest(in));
+        return isNext;
+    }
+
+    private static byte[] rest(ByteBuffer in) {
+        byte[] bytes = new byte[in.remaining()];
+        in.get(bytes);
+        return bytes;
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.store.raft;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,110 @@
+package io.jumpmq.store.repair;
+
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ChangeCodec;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.store.format.Records;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.messages.DeliveryState;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.LongFunction;
+import java.util.stream.Collectors;
+
+/** Records in words, for people who look into a store's files. */
+public final class RecordFormatter {
+    private RecordFormatter() {}
+
+    /** The name of its type. */
+    public static String type(ByteBuffer in, int at) {
+        return switch (in.get(at)) {
+            case Records.START -> "start";
+            case Records.MESSAGE -> (in.get(at + 1) & Records.PERSISTENT) != 0 ? "message" : "paged";
+            case Records.DELETED -> "deleted";
+            case Records.RANGE_DELETED -> "range-deleted";
+            case Records.QUEUE_DELETED -> "queue-deleted";
+            case Records.RETURNED -> "returned";
+            case Records.FLUSHED -> "flushed";
+            case Records.SEEN -> "seen";
+            case Records.STOPPED -> "stopped";
+            case Records.CHANGE -> "change";
+            case Records.DECIDING -> "deciding";
+            case Records.DECIDED -> "decided";
+            case Records.RETRACTED -> "retracted";
+            case Records.DAMAGED -> "damaged";
+            case Records.OWNER -> "owner";
+            case Records.PARTICIPANT -> "participant";
+            case Records.FOUNDERS -> "founders";
+            case Records.VOTE -> "vote";
+            case Records.SNAPSHOT -> "snapshot";
+            case Records.ENTRY -> "entry";
+            case Records.GIVEN_UP -> "given-up";
+            default -> "unknown";
+        };
+    }
+
+    /**
+     * What it says.
+     *
+     * @param queue names a queue
+     * @return empty when that makes no sense
+     */
+    public static String what(ByteBuffer in, int at, int length, LongFunction<String> queue) {
+        if (length < Records.minLength(in, at)) {
+            return "";
+        }
+        return switch (in.get(at)) {
+            case Records.START -> "after segment " + in.getLong(at + 1) + " which ends at " + in.getLong(at + 9);
+            case Records.MESSAGE -> {
+                Integer body = Records.bodyBytes(in, at, length);
+                yield body == null
+                        ? ""
+                        : queue.apply(in.getLong(at + 2)) + " position " + in.getLong(at + 10) + " body " + body
+                                + (Records.format(in, at) == 0 ? "" : " format " + Records.format(in, at));
+            }
+            case Records.DELETED ->
+                queue.apply(in.getLong(at + 1)) + ", " + in.getInt(at + 9) + " messages"
+                        + (in.getInt(at + 9) == 0 ? "" : " from position " + in.getLong(at + 13));
+            case Records.RANGE_DELETED ->
+                queue.apply(in.getLong(at + 1)) + " positions " + in.getLong(at + 9) + " to " + in.getLong(at + 17);
+            case Records.QUEUE_DELETED -> queue.apply(in.getLong(at + 1));
+            case Records.RETURNED ->
+                queue.apply(in.getLong(at + 1)) + " position " + in.getLong(at + 9) + " " + told(in.getInt(at + 17));
+            case Records.SEEN -> queue.apply(in.getLong(at + 1)) + " up to position " + in.getLong(at + 9);
+            case Records.FLUSHED -> "up to offset " + in.getLong(at + 9);
+            case Records.STOPPED -> "in order";
+            case Records.CHANGE -> {
+                Change change = ChangeCodec.decode(in.slice(at + 1, length - 1));
+                yield change == null ? "" : change.toString();
+            }
+            case Records.DECIDING, Records.DECIDED -> {
+                List<Change> changes = Records.changes(in, at, length);
+                yield changes == null
+                        ? ""
+                        : changes.stream().map(Change::toString).collect(Collectors.joining("; "));
+            }
+            case Records.RETRACTED -> "the decision before";
+            case Records.DAMAGED ->
+                queue.apply(in.getLong(at + 2)) + " position " + in.getLong(at + 10) + " found in "
+                        + Segment.name(in.getLong(at + 18)) + " at " + in.getLong(at + 26);
+            case Records.OWNER -> "node " + NodeId.of(in.getLong(at + 1), in.getLong(at + 9));
+            case Records.PARTICIPANT, Records.FOUNDERS -> length - 1 + " bytes";
+            case Records.VOTE -> "in term " + in.getLong(at + 1);
+            case Records.SNAPSHOT ->
+                "of index " + in.getLong(at + 1) + " term " + in.getLong(at + 9) + ", part " + (in.getLong(at + 17) + 1)
+                        + " of " + in.getLong(at + 25) + ", " + (length - 33) + " bytes";
+            case Records.ENTRY ->
+                "index " + in.getLong(at + 1) + " term " + in.getLong(at + 9) + ", " + (length - 17) + " bytes";
+            case Records.GIVEN_UP -> "entries from index " + in.getLong(at + 1) + " on";
+            default -> "";
+        };
+    }
+
+    private static String told(int fate) {
+        DeathReason reason = DeliveryState.reason(fate);
+        return reason == null
+                ? "for the " + DeliveryState.count(fate) + ". time"
+                : "to be dead-lettered: " + reason.text();
+    }
+}

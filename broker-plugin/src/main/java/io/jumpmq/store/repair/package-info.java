@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.store.repair;
+
+import org.jspecify.annotations.NullMarked;

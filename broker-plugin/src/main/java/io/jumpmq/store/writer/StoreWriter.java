@@ -1,0 +1,278 @@
+package io.jumpmq.store.writer;
+
+import io.jumpmq.broker.loop.Coalescing;
+import io.jumpmq.store.catalog.CatalogJournal;
+import io.jumpmq.store.disk.StoreFailure;
+import io.jumpmq.store.messages.MessageSegments;
+import io.jumpmq.store.messages.MessageSegments.Commit;
+import io.jumpmq.store.messages.MessageSegments.Slot;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes what loops hand over, in rounds: all that has come by then. It alone writes to {@link MessageSegments}. */
+public final class StoreWriter {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
+    private static final int MAILBOX_CHUNK = 1024;
+    private static final long IDLE_MILLIS = 500;
+    private static final long STALLED_MILLIS = 5;
+
+    /** Written before the reading thread sees to loads, and the flushing thread to what is to be flushed. */
+    private static final long ROUND_BYTES = 4 << 20;
+
+    /** Each flush costs as much for one message as for a hundred. */
+    private static final long COALESCING_NANOS = TimeUnit.MICROSECONDS.toNanos(400);
+
+    /** A round that somebody waits for more than so many times is worth its flush. */
+    private static final long FULL_BATCH = 1_000;
+
+    /**
+     * What nobody waits for is written by then, or when there is so much of it: deletions, and the note of what was flushed. Most of it
+     * goes with the next message, and costs no flush of its own.
+     */
+    private static final long LAZY_MILLIS = 10;
+
+    private static final int MAX_LAZY_ROUNDS = 256;
+
+    private final MessageSegments segments;
+    private final CatalogJournal journal;
+    private final DeferredMessages deferred;
+    private final Supplier<WriteRound> rounds;
+    private final StoreFlusher flusher;
+    private final StoreMaintenance upkeep;
+    private final ExecutorService reading;
+    private final StoreFailure failure;
+    private final LongSupplier nanoTime;
+
+    private final MpscUnboundedAtomicArrayQueue<Object> mailbox = new MpscUnboundedAtomicArrayQueue<>(MAILBOX_CHUNK);
+    private final Thread thread = StoreThread.of(this::run, "write");
+    private final Coalescing coalescing = new Coalescing(COALESCING_NANOS, FULL_BATCH);
+    private final Coalescing.Source loops = new Coalescing.Source();
+    private volatile Rest rest = Rest.NONE;
+    private int lazyRounds;
+    private long lazySince;
+    private boolean isAllWritten = true;
+
+    /** How it waits for something to do. */
+    private enum Rest {
+        NONE,
+        /** It looks by itself soon: only what somebody waits for is worth waking it. */
+        SHORT,
+        LONG
+    }
+
+    /** Something to be run when what the catalog's journal has by then is flushed. */
+    private record CatalogWritten(Runnable flushed) {}
+
+    /** Messages that could not be read. */
+    private record Unread(QueueLog log, List<Slot> slots) {}
+
+    private record Stop(Map<Long, Long> seen) {}
+
+    /** What it does after a round. */
+    public enum Next {
+        GO_ON,
+        /** There was nothing to do. */
+        WAIT,
+        STOP
+    }
+
+    /**
+     * Does not run yet.
+     *
+     * @param rounds makes an empty one
+     * @param deferred what these could not write yet
+     */
+    public StoreWriter(
+            MessageSegments segments,
+            CatalogJournal journal,
+            Supplier<WriteRound> rounds,
+            DeferredMessages deferred,
+            StoreFlusher flusher,
+            StoreMaintenance upkeep,
+            ExecutorService reading,
+            StoreFailure failure,
+            LongSupplier nanoTime) {
+        this.segments = segments;
+        this.journal = journal;
+        this.rounds = rounds;
+        this.deferred = deferred;
+        this.flusher = flusher;
+        this.upkeep = upkeep;
+        this.reading = reading;
+        this.failure = failure;
+        this.nanoTime = nanoTime;
+    }
+
+    public void start() {
+        thread.start();
+    }
+
+    public boolean isAlive() {
+        return thread.isAlive();
+    }
+
+    // Any thread.
+
+    public void take(WriteBatch work) {
+        post(work, work.isAwaited);
+    }
+
+    /** Has something run when what the catalog's journal has by now is flushed. */
+    public void whenFlushed(Runnable action) {
+        post(new CatalogWritten(action), true);
+    }
+
+    /** Messages could not be read: they are set aside. */
+    public void setAside(QueueLog log, List<Slot> slots) {
+        post(new Unread(log, slots), true);
+    }
+
+    /** Writes what was handed over, and ends. */
+    public void stop(Map<Long, Long> seen) {
+        post(new Stop(seen), true);
+    }
+
+    private void post(Object message, boolean isAwaited) {
+        mailbox.offer(message);
+        Rest now = rest;
+        if (now == Rest.LONG || (now == Rest.SHORT && isAwaited)) {
+            synchronized (mailbox) {
+                mailbox.notifyAll();
+            }
+        }
+    }
+
+    // Its own thread.
+
+    private void run() {
+        try {
+            Next next = Next.GO_ON;
+            while (next != Next.STOP && !failure.isThere()) {
+                if (!mailbox.isEmpty()) {
+                    coalesce();
+                }
+                next = writeRound();
+                if (next == Next.WAIT) {
+                    await();
+                }
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            failure.fail(e);
+        }
+    }
+
+    /** Waits a moment for more when that is known to pay, and little has come yet. */
+    private void coalesce() {
+        long pause = coalescing.nextPause(System.nanoTime());
+        if (pause > 0 && flusher.coalesces()) {
+            LockSupport.parkNanos(this, pause);
+        }
+    }
+
+    private void await() {
+        boolean isShort = !isAllWritten || !deferred.isEmpty();
+        long millis = !deferred.isEmpty() ? STALLED_MILLIS : isShort ? LAZY_MILLIS : IDLE_MILLIS;
+        rest = isShort ? Rest.SHORT : Rest.LONG;
+        synchronized (mailbox) {
+            if (mailbox.isEmpty() && !failure.isThere()) {
+                try {
+                    mailbox.wait(millis);
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    failure.fail(e);
+                }
+            }
+        }
+        rest = Rest.NONE;
+    }
+
+    /** Writes what has come. */
+    public Next writeRound() throws IOException {
+        WriteRound round = rounds.get();
+        round.resumeDeferred(ROUND_BYTES);
+        Object next = mailbox.poll();
+        if (next == null && round.bytes() == 0) {
+            boolean isLazy = !isAllWritten && round.awaited() == 0 && deferred.isEmpty() && !upkeep.isLowOnDisk();
+            if (isLazy && nanoTime.getAsLong() - lazySince < TimeUnit.MILLISECONDS.toNanos(LAZY_MILLIS)) {
+                return Next.WAIT;
+            }
+            // What was flushed last is noted when there is time, so that a later start can tell damage from a torn end.
+            pass(round);
+            upkeep.run();
+            isAllWritten = true;
+            return Next.WAIT;
+        }
+        Stop stop = takeAll(round, next);
+        if (round.awaited() > 0) {
+            coalescing.found(loops, round.awaited());
+        } else if (stop == null && round.bytes() == 0 && lazyRounds < MAX_LAZY_ROUNDS) {
+            lazyRounds++;
+            if (isAllWritten) {
+                beginLazy();
+            }
+            return Next.GO_ON;
+        }
+        if (stop != null) {
+            end(round, stop);
+            return Next.STOP;
+        }
+        pass(round);
+        upkeep.run();
+        beginLazy();
+        return Next.GO_ON;
+    }
+
+    /** From now on there is something to be written that nobody waits for. */
+    private void beginLazy() {
+        isAllWritten = false;
+        lazySince = nanoTime.getAsLong();
+    }
+
+    private @Nullable Stop takeAll(WriteRound round, @Nullable Object first) throws IOException {
+        Object next = first;
+        while (next != null) {
+            if (next instanceof WriteBatch work) {
+                round.take(work);
+            } else if (next instanceof CatalogWritten catalog) {
+                round.catalogWritten(catalog.flushed);
+            } else if (next instanceof Unread unread) {
+                for (Slot slot : unread.slots) {
+                    segments.setAside(unread.log.queue, slot.position());
+                }
+            } else if (next instanceof Stop stop) {
+                return stop;
+            }
+            next = round.bytes() < ROUND_BYTES ? mailbox.poll() : null;
+        }
+        return null;
+    }
+
+    private void end(WriteRound round, Stop stop) throws IOException {
+        round.stop();
+        if (!segments.stop(stop.seen)) {
+            LOG.warn("The disk is full: the next start will be as after a crash, and deliver again what was"
+                    + " acknowledged last");
+        }
+        journal.noteFlushed();
+        pass(round);
+    }
+
+    private void pass(WriteRound round) throws IOException {
+        lazyRounds = 0;
+        Commit commit = segments.write();
+        round.loads().forEach(reading::execute);
+        if (commit != null || round.hasResult()) {
+            flusher.take(round.done(commit), mailbox.isEmpty());
+        }
+    }
+}

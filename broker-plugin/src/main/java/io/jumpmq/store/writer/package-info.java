@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.store.writer;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,24 @@
+package io.jumpmq.management.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class VotingNoteTest {
+    @Test
+    void learnersAreToldWhy() {
+        assertThat(VotingNote.of(3, List.of())).isEmpty();
+        assertThat(VotingNote.of(3, List.of("d"))).contains("No vote for d: 4 voters", "Let another node join");
+        assertThat(VotingNote.of(3, List.of("d", "e"))).contains("d, e", "caught up");
+        assertThat(VotingNote.of(5, List.of("f"))).contains("No vote for f: at most 5");
+    }
+
+    @Test
+    void anEvenNumberOfVotersHasItsRemedy() {
+        assertThat(VotingNote.of(4, List.of()))
+                .contains("need 3 of them", "only one may fail", "Let another node join");
+        assertThat(VotingNote.of(2, List.of("d"))).contains("neither may fail", "when d is up");
+        assertThat(VotingNote.of(0, List.of("a"))).isEmpty();
+    }
+}

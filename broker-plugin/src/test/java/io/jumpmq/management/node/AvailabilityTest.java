@@ -1,0 +1,27 @@
+package io.jumpmq.management.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class AvailabilityTest {
+    private final Availability availability = new Availability();
+
+    @Test
+    void aQuorumThatReturnsDoesNotReviveADrainedNode() {
+        availability.drain();
+        availability.pauseInMinority(true);
+        availability.pauseInMinority(false);
+        assertThat(availability.whyNot()).contains("drained");
+    }
+
+    @Test
+    void aNodeThatIsRevivedInAMinorityPausesStill() {
+        availability.pauseInMinority(true);
+        availability.drain();
+        availability.revive();
+        assertThat(availability.whyNot()).contains("can agree on nothing");
+        availability.pauseInMinority(false);
+        assertThat(availability.whyNot()).isEmpty();
+    }
+}

@@ -1,0 +1,121 @@
+package io.jumpmq.store.messages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.GetResponse;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.Urgency;
+import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.store.SimulatedDisk;
+import io.jumpmq.store.messages.MessageSegments.Slot;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The log knows which messages are urgent without reading them, across restarts. */
+class StoredUrgencyTest {
+    private static final long QUEUE = 1;
+    private static final long SEGMENT_BYTES = 1 << 16;
+
+    private final SimulatedDisk disk = new SimulatedDisk();
+
+    private MessageSegments open() throws IOException {
+        return MessageSegments.open(disk, MessageSegmentsTest.supply(disk), SEGMENT_BYTES);
+    }
+
+    /** Every hundredth is urgent; together they fill several segments. */
+    private MessageSegments filled() throws IOException {
+        MessageSegments log = open();
+        for (int position = 0; position < 300; position++) {
+            byte[] properties = {0x08, 0, (byte) (position % 100 == 50 ? 9 : 0)};
+            Message message = new Message("", new byte[0], BasicFormat.INSTANCE.header(properties), new byte[1_000]);
+            log.append(QUEUE, position, message, Long.MAX_VALUE, 0, true);
+        }
+        log.returned(QUEUE, 150, DeliveryState.of(2, DeathReason.REJECTED));
+        log.stop(Map.of());
+        return log;
+    }
+
+    private static List<Slot> find(MessageSegments log, Urgency urgency) {
+        return log.find(QUEUE, 0, urgency, Integer.MAX_VALUE, Integer.MAX_VALUE);
+    }
+
+    @Test
+    void urgencyAndFateAreBothRecovered() throws IOException {
+        filled();
+        MessageSegments log = open();
+        assertThat(find(log, Urgency.HIGH)).map(Slot::position).containsExactly(50L, 150L, 250L);
+        assertThat(find(log, Urgency.HIGH)).map(Slot::died).containsExactly(false, true, false);
+        assertThat(find(log, Urgency.NORMAL)).hasSize(297);
+        assertThat(log.index().recovered(QUEUE).urgentCount()).isEqualTo(2);
+        assertThat(log.index().recovered(QUEUE).urgentBytes()).isEqualTo(2_000);
+    }
+
+    @Test
+    void messagesThatAnEarlierReleaseStoredAreClassifiedByReadingThem() throws IOException {
+        MessageSegments log = filled();
+        for (Slot slot : find(log, Urgency.ANY)) { // As recovery indexes a record without a mark.
+            log.index().remove(QUEUE, slot.position());
+            log.index().put(QUEUE, slot.position(), slot.segment(), slot.offset(), slot.size(), slot.bodyBytes());
+        }
+        assertThat(find(log, Urgency.HIGH)).isEmpty();
+
+        log.index().classify(QUEUE, new SlotReader(List.of(BasicFormat.INSTANCE)));
+        assertThat(find(log, Urgency.HIGH)).map(Slot::position).containsExactly(50L, 150L, 250L);
+    }
+
+    private interface Session {
+        void run(Channel channel) throws Exception;
+    }
+
+    private static void serve(Path data, Session session) throws Exception {
+        try (JumpMq broker =
+                JumpMq.builder().host("127.0.0.1").port(0).dataDirectory(data).start()) {
+            ConnectionFactory factory = new ConnectionFactory();
+            factory.setUri(broker.uri());
+            try (Connection connection = factory.newConnection()) {
+                session.run(connection.createChannel());
+            }
+        }
+    }
+
+    private static void publish(Channel channel, String bodies) throws Exception {
+        channel.confirmSelect();
+        for (String body : bodies.split(" ", -1)) {
+            AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
+                    .priority(body.startsWith("u") ? 9 : 0)
+                    .build();
+            channel.basicPublish("", "q", properties, body.getBytes(UTF_8));
+        }
+        channel.waitForConfirmsOrDie();
+    }
+
+    @Test
+    void urgentMessagesPassARecoveredBacklogWhichIsNotMarkedAsRedelivered(@TempDir Path data) throws Exception {
+        serve(data, channel -> {
+            channel.queueDeclare("q", true, false, false, Map.of("x-queue-type", "quorum"));
+            publish(channel, "n1 n2 n3 u1 u2 u3");
+            channel.basicGet("q", true);
+            channel.basicGet("q", false); // Requeued when the connection closes.
+        });
+        List<String> bodies = new ArrayList<>();
+        serve(data, channel -> {
+            publish(channel, "n4 u4");
+            for (GetResponse got = channel.basicGet("q", true); got != null; got = channel.basicGet("q", true)) {
+                bodies.add(new String(got.getBody(), UTF_8) + (got.getEnvelope().isRedeliver() ? "!" : ""));
+            }
+        });
+        assertThat(bodies).containsExactly("u2!", "u3", "n1", "u4", "n2", "n3", "n4");
+    }
+}
