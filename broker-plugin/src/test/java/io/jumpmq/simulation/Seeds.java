@@ -1,8 +1,9 @@
 package io.jumpmq.simulation;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
@@ -19,25 +20,27 @@ public record Seeds(long first, int count) {
     }
 
     /**
-     * Runs a story for each seed. Throws the first failure, with its seed and last steps; a few later ones are attached as suppressed.
+     * Runs a story for each seed. Reports the first few failures, each with its seed and last steps.
      *
      * @param coverage checks that the stories did enough to prove something; skipped for a replay, since one story may be a quiet one
      */
     public void run(LongFunction<Story> stories, Consumer<EventCounts> coverage) {
         EventCounts total = new EventCounts();
-        List<AssertionError> failures = new ArrayList<>();
+        Map<Long, AssertionError> failures = new LinkedHashMap<>();
         for (long seed = first; seed < first + count && failures.size() < MAX_FAILURES; seed++) {
             Story story = stories.apply(seed);
             try {
                 story.run();
             } catch (IOException | RuntimeException | AssertionError e) {
-                failures.add(new AssertionError("Failed with -Dseed=" + seed + ": " + e + "\n" + story.report(), e));
+                failures.put(seed, new AssertionError("-Dseed=" + seed + ": " + story.report(), e));
             }
             total.addAll(story.counts);
         }
         if (!failures.isEmpty()) {
-            failures.subList(1, failures.size()).forEach(failures.get(0)::addSuppressed);
-            throw failures.get(0);
+            List<AssertionError> errors = List.copyOf(failures.values());
+            AssertionError all = new AssertionError("Seeds " + failures.keySet() + " failed", errors.get(0));
+            errors.subList(1, errors.size()).forEach(all::addSuppressed);
+            throw all;
         }
         if (count > 1) {
             coverage.accept(total);
