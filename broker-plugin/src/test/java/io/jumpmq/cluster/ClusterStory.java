@@ -21,6 +21,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.simulation.SimulatedNetwork;
+import io.jumpmq.simulation.Story;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
@@ -31,7 +32,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>all catalogs are equal, and each key goes to the same queue everywhere.
  * </ul>
  */
-final class ClusterStory {
+final class ClusterStory extends Story {
     private static final String VHOST = "/";
     private static final String RING = "ring";
     private static final List<String> QUEUES = List.of("a", "b", "c", "d", "e");
@@ -56,7 +56,6 @@ final class ClusterStory {
 
     private record Operation(String mark, long askedMillis, CompletableFuture<List<Change>> answer) {}
 
-    private final SplittableRandom random;
     private final ClusterOfBrokers cluster;
     private final List<Operation> operations = new ArrayList<>();
     private final Map<String, Long> answeredMillis = new HashMap<>();
@@ -70,45 +69,13 @@ final class ClusterStory {
     /** Completed with a node that was asked to leave, when it has its answer; null: none is leaving. */
     private @Nullable CompletableFuture<ClusteredNode> leaving;
 
-    private int crashes;
-    private int cuts;
-
     ClusterStory(long seed, Set<Flaw> flaws) {
-        random = new SplittableRandom(seed);
+        super(seed);
         cluster = new ClusterOfBrokers(random.split(), flaws);
     }
 
-    int operations() {
-        return operations.size();
-    }
-
-    int committed() {
-        return (int) operations.stream()
-                .filter(one -> one.answer.isDone() && !one.answer.isCompletedExceptionally())
-                .count();
-    }
-
-    int crashes() {
-        return crashes;
-    }
-
-    int cuts() {
-        return cuts;
-    }
-
-    int failedWrites() {
-        return cluster.failedWrites();
-    }
-
-    int elections() {
-        return cluster.invariants().elections();
-    }
-
-    long entries() {
-        return cluster.invariants().applied();
-    }
-
-    void tell() throws IOException {
+    @Override
+    protected void run() throws IOException {
         cluster.add();
         cluster.run(1_500);
         ClusteredNode first = cluster.nodes().get(0);
@@ -126,6 +93,14 @@ final class ClusterStory {
         }
         makePeace();
         check();
+        counts.add(
+                "commits",
+                operations.stream()
+                        .filter(one -> !one.answer.isCompletedExceptionally())
+                        .count());
+        counts.add("failed writes", cluster.failedWrites());
+        counts.add("elections", cluster.invariants().elections());
+        counts.add("entries", cluster.invariants().applied());
     }
 
     // What happens.
@@ -140,7 +115,8 @@ final class ClusterStory {
         switch (random.nextInt(42)) {
             case 0, 1 -> {
                 if (node.isUp()) {
-                    crashes++;
+                    trace("crash " + node.name());
+                    counts.add("crashes");
                     node.crash();
                 }
             }
@@ -189,7 +165,8 @@ final class ClusterStory {
 
     private void cut(ClusteredNode one, ClusteredNode other, boolean both) {
         if (one != other) {
-            cuts++;
+            trace("cut " + one.name() + (both ? " <-> " : " -> ") + other.name());
+            counts.add("cuts");
             cluster.network().cut(one.place(), other.place());
             if (both) {
                 cluster.network().cut(other.place(), one.place());
@@ -198,6 +175,7 @@ final class ClusterStory {
     }
 
     private void heal() {
+        trace("heal the network");
         for (ClusteredNode one : cluster.nodes()) {
             for (ClusteredNode other : cluster.nodes()) {
                 cluster.network().heal(one.place(), other.place());
@@ -208,6 +186,7 @@ final class ClusterStory {
     /** It never comes back, and the others, who are a majority without it, forget it when they can. */
     private void lose(ClusteredNode node) {
         if (lost == null && node.hasBegun() && cluster.nodes().stream().allMatch(ClusterStory::seesThreeVotes)) {
+            trace("lose " + node.name());
             lost = node.cluster().self();
             if (random.nextBoolean()) {
                 cluster.lose(node);
@@ -270,6 +249,7 @@ final class ClusterStory {
     }
 
     private void add(ClusteredNode node, String mark, CompletableFuture<List<Change>> answer) {
+        trace(mark + " on " + node.name());
         Operation operation = new Operation(mark, cluster.nowMillis(), answer);
         operations.add(operation);
         var unused = answer.whenComplete((changes, failure) -> answeredMillis.put(mark, cluster.nowMillis()));
@@ -528,7 +508,8 @@ final class ClusterStory {
         }
     }
 
-    String describe() {
+    @Override
+    protected String describe() {
         return cluster.describe();
     }
 }

@@ -5,18 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.simulation.PublishersOrder;
+import io.jumpmq.simulation.ConfirmLedger;
 import io.jumpmq.simulation.SimulatedClient;
-import io.jumpmq.simulation.UnconfirmedMessages;
+import io.jumpmq.simulation.Story;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,57 +21,30 @@ import org.jspecify.annotations.Nullable;
  * links are cut. Each message tells its queue, its publisher and its number. All the while, what comes for the first time comes
  * once, and in its publisher's order; all other deliveries are marked. In the end all that was confirmed is there, in order and once, or was acknowledged.
  */
-final class MovingQueuesStory {
+final class MovingQueuesStory extends Story {
     private static final int NODES = 3;
     private static final int QUEUES = 3;
     private static final int PREFETCH = 7;
     private static final int PUBLISHING = 1;
     private static final int CONSUMING = 2;
-    private final SplittableRandom random;
     private final ClusterOfBrokers cluster;
     private final boolean hasFaults;
     private final List<Client> clients = new ArrayList<>();
-    private final Set<String> confirmed = new HashSet<>();
-    private final Set<String> delivered = new HashSet<>();
-    private final Set<String> acknowledged = new HashSet<>();
-    private int clientsSeen;
-    private int nacks;
-    private int redeliveries;
-    private int moves;
 
     /** @param hasFaults whether nodes are killed and links are cut */
     MovingQueuesStory(long seed, boolean hasFaults) {
-        this.random = new SplittableRandom(seed);
+        super(seed);
         this.cluster = new ClusterOfBrokers(random.split(), Flaw.none());
         this.hasFaults = hasFaults;
     }
 
-    int confirmed() {
-        return confirmed.size();
-    }
-
-    int nacks() {
-        return nacks;
-    }
-
-    int redeliveries() {
-        return redeliveries;
-    }
-
-    int acknowledged() {
-        return acknowledged.size();
-    }
-
-    /** How often a queue was found at another home than before. */
-    int moves() {
-        return moves;
-    }
-
-    String describe() {
+    @Override
+    protected String describe() {
         return cluster.describe();
     }
 
-    void tell() throws IOException {
+    @Override
+    protected void run() throws IOException {
         begin();
         Map<String, Long> homes = new HashMap<>();
         for (int i = 0; i < 60; i++) {
@@ -125,7 +95,7 @@ final class MovingQueuesStory {
                     Long before = homes.get(queue.name());
                     long now = queue.site().id();
                     if (queue.move() == null && (before == null || before < now)) {
-                        moves += before == null ? 0 : 1;
+                        counts.add("moves", before == null ? 0 : 1);
                         homes.put(queue.name(), now);
                     }
                 }
@@ -142,6 +112,7 @@ final class MovingQueuesStory {
             case 0, 1, 2 -> {
                 if (node.isUp()) {
                     String queue = "q" + random.nextInt(QUEUES);
+                    trace("move " + queue + " to " + other.name());
                     move(queue, node, other);
                     if (hasFaults && random.nextBoolean()) {
                         cluster.run(random.nextInt(2_500)); // Its messages follow when consumers have settled theirs.
@@ -152,6 +123,7 @@ final class MovingQueuesStory {
             case 10 -> crash(node);
             case 11, 12 -> {
                 if (!node.isUp()) {
+                    trace("start " + node.name());
                     node.start(null);
                 }
             }
@@ -169,6 +141,7 @@ final class MovingQueuesStory {
     }
 
     private void crash(ClusteredNode node) {
+        trace("crash " + node.name());
         node.crash();
         clients.removeIf(client -> client.node == node);
     }
@@ -178,6 +151,7 @@ final class MovingQueuesStory {
         if (random.nextInt(4) == 0) {
             crash(home);
         } else {
+            trace("reset the links to " + home.name());
             cluster.nodes().forEach(node -> cluster.links().reset(node.place(), home.place()));
         }
     }
@@ -207,7 +181,7 @@ final class MovingQueuesStory {
 
     private void check() {
         clients.forEach(client -> client.peer.listen());
-        int nacksBefore = nacks;
+        int nacksBefore = ledger.nacked().size();
         clients.forEach(client -> {
             for (int i = 0; i < QUEUES; i++) {
                 client.publish("q" + i);
@@ -215,13 +189,16 @@ final class MovingQueuesStory {
         });
         cluster.run(2_000);
         clients.forEach(client -> client.peer.listen());
-        assertThat(nacks).as("all nodes serve all queues").isEqualTo(nacksBefore);
-        assertThat(clients).allMatch(client -> client.outstanding.isEmpty());
+        assertThat(ledger.nacked()).as("all nodes serve all queues").hasSize(nacksBefore);
+        assertThat(clients).noneMatch(client -> client.account.awaitsConfirms());
         clients.forEach(client -> client.peer.hangUp());
         clients.clear();
+        if (!hasFaults) {
+            assertThat(ledger.nacked()).as("nacks without a fault").isEmpty();
+        }
         cluster.run(1_000);
         for (int i = 0; i < QUEUES; i++) {
-            expectWhole("q" + i, drain("q" + i));
+            ledger.expectComplete("q" + i, drain("q" + i));
         }
     }
 
@@ -229,7 +206,10 @@ final class MovingQueuesStory {
         ClusteredNode node = cluster.nodes().get(random.nextInt(NODES));
         List<String> found = new ArrayList<>();
         SimulatedClient peer = new SimulatedClient(
-                node.broker(), ++clientsSeen, node.broker().loops().get(0), (channel, method, content) -> {
+                node.broker(),
+                ledger.openAccount().number(),
+                node.broker().loops().get(0),
+                (channel, method, content) -> {
                     assertThat(method).isNotInstanceOf(Method.ChannelClose.class);
                     if (content != null) {
                         found.add(content.body());
@@ -246,29 +226,16 @@ final class MovingQueuesStory {
         return found;
     }
 
-    private void expectWhole(String queue, List<String> found) {
-        assertThat(found).doesNotHaveDuplicates();
-        Set<String> lost = new HashSet<>(confirmed);
-        lost.removeIf(name -> !name.startsWith(queue + "-"));
-        lost.removeAll(acknowledged);
-        found.forEach(lost::remove);
-        assertThat(lost).as("confirmed and gone").isEmpty();
-        PublishersOrder orders = new PublishersOrder();
-        found.forEach(orders::expectNext);
-    }
-
     /** Publishes to all queues, and consumes from one. */
     private final class Client implements SimulatedClient.Listener {
         final ClusteredNode node;
         final SimulatedClient peer;
-        private final int number = ++clientsSeen;
-        private final UnconfirmedMessages outstanding = new UnconfirmedMessages();
-        private final PublishersOrder orders = new PublishersOrder();
+        private final ConfirmLedger.Account account = ledger.openAccount();
 
         Client(ClusteredNode node) {
             this.node = node;
             this.peer = new SimulatedClient(
-                    node.broker(), number, node.broker().loops().get(0), this);
+                    node.broker(), account.number(), node.broker().loops().get(0), this);
             peer.send(PUBLISHING, new Method.ChannelOpen());
             peer.send(PUBLISHING, new Method.ConfirmSelect(false));
             consume();
@@ -282,16 +249,16 @@ final class MovingQueuesStory {
         }
 
         void publish(String queue) {
-            String name = outstanding.next(queue + "-" + number);
+            String name = account.publish(queue);
             peer.publish(PUBLISHING, "", queue, SimulatedClient.PERSISTENT, name);
         }
 
         @Override
         public void received(int channel, Method method, SimulatedClient.@Nullable Content content) {
             if (method instanceof Method.BasicAck ack) {
-                confirmed.addAll(outstanding.settle(ack));
+                account.settle(ack);
             } else if (method instanceof Method.BasicNack nack) {
-                nacks += outstanding.settle(nack).size();
+                account.settle(nack);
             } else if (method instanceof Method.BasicDeliver come && content != null) {
                 got(come.deliveryTag(), come.redelivered(), content.body());
             } else if (method instanceof Method.ChannelClose) { // Its queue cannot be reached.
@@ -302,16 +269,9 @@ final class MovingQueuesStory {
         }
 
         private void got(long tag, boolean redelivered, String name) {
-            if (redelivered) {
-                redeliveries++;
-            } else {
-                assertThat(delivered.add(name))
-                        .as("%s comes for the first time", name)
-                        .isTrue();
-                orders.expectNext(name);
-            }
+            account.delivered(name, redelivered);
             if (random.nextInt(20) > 0) {
-                acknowledged.add(name);
+                ledger.acknowledged(name);
                 peer.send(CONSUMING, new Method.BasicAck(tag, false));
             } else {
                 peer.send(CONSUMING, new Method.BasicNack(tag, false, true));

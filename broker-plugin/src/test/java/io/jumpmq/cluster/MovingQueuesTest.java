@@ -2,54 +2,32 @@ package io.jumpmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
+import io.jumpmq.simulation.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MovingQueuesTest {
     @Test
     void nobodyNoticesThatAQueueMoves() {
-        run(1, Integer.getInteger("seeds", 3), false);
+        run(Seeds.from(1, 3), false);
     }
 
     @Test
     void aMoveSurvivesTheLossOfNodesAndLinks() {
-        run(100_125, Integer.getInteger("seeds", 5), true);
+        run(Seeds.from(100_125, 5), true);
     }
 
     @Test
     @Tag("long")
     void aMoveSurvivesTheLossOfNodesAndLinksInTheLongRun() {
-        run(100_000, 1_000, true);
+        run(Seeds.from(100_000, 1_000), true);
     }
 
-    private static void run(long firstSeed, int count, boolean hasFaults) {
-        int moves = 0;
-        int confirmed = 0;
-        int acknowledged = 0;
-        int nacks = 0;
-        int redeliveries = 0;
-        for (long seed = firstSeed; seed < firstSeed + count; seed++) {
-            MovingQueuesStory story = new MovingQueuesStory(seed, hasFaults);
-            try {
-                story.tell();
-            } catch (IOException | RuntimeException | AssertionError e) {
-                throw new AssertionError("seed " + seed + story.describe(), e);
-            }
-            moves += story.moves();
-            confirmed += story.confirmed();
-            acknowledged += story.acknowledged();
-            nacks += story.nacks();
-            redeliveries += story.redeliveries();
-        }
-        System.out.printf(
-                "Moving queues, %,d seeds from %,d: %,d moves, %,d confirmed, %,d acknowledged, %,d nacks, %,d redeliveries%n",
-                count, firstSeed, moves, confirmed, acknowledged, nacks, redeliveries);
-        assertThat(moves).isGreaterThan(2 * count);
-        assertThat(confirmed).isGreaterThan(100 * count);
-        assertThat(acknowledged).isGreaterThan(50 * count);
-        if (!hasFaults) {
-            assertThat(nacks).isZero();
-        }
+    private static void run(Seeds seeds, boolean hasFaults) {
+        seeds.run(seed -> new MovingQueuesStory(seed, hasFaults), counts -> {
+            assertThat(counts.of("moves")).isGreaterThan(2L * seeds.count());
+            assertThat(counts.of("confirms")).isGreaterThan(100L * seeds.count());
+            assertThat(counts.of("acknowledgements")).isGreaterThan(50L * seeds.count());
+        });
     }
 }

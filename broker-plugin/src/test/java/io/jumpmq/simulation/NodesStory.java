@@ -13,12 +13,9 @@ import io.jumpmq.store.SimulatedDisks;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>gone for good when it is acknowledged and the nodes stop in order.
  * </ul>
  */
-final class NodesStory {
+final class NodesStory extends Story {
     private static final int NODES = 3;
     private static final int CLIENTS = 4;
     private static final int PUBLISHING = 1;
@@ -56,7 +53,6 @@ final class NodesStory {
     /** After so long everybody has found everybody again. */
     private static final int HEALING_MILLIS = 10_000;
 
-    private final SplittableRandom random;
     private final Simulation simulation;
     private final SimulatedNetwork network;
     private final SimulatedLinks links;
@@ -65,17 +61,8 @@ final class NodesStory {
     private final List<NodeId> ids = new ArrayList<>();
     private final List<Client> clients = new ArrayList<>();
 
-    private final Set<String> published = new HashSet<>();
-    private final Set<String> confirmed = new HashSet<>();
-    private final Set<String> delivered = new HashSet<>();
-    private final Set<String> acknowledged = new HashSet<>();
-    private int clientsSeen;
-    private int kills;
-    private int cuts;
-    private int nacks;
-
     NodesStory(long seed) {
-        random = new SplittableRandom(seed);
+        super(seed);
         simulation = Simulation.anyOrder(random, 1_700_000_000_000L);
         network = new SimulatedNetwork(simulation, random);
         boolean isSlow = random.nextInt(3) == 0; // Else a message may arrive before the next step of who sent it.
@@ -83,27 +70,8 @@ final class NodesStory {
         links = new SimulatedLinks(simulation, network, random);
     }
 
-    int confirmed() {
-        return confirmed.size();
-    }
-
-    int acknowledged() {
-        return acknowledged.size();
-    }
-
-    int kills() {
-        return kills;
-    }
-
-    int cuts() {
-        return cuts;
-    }
-
-    int nacks() {
-        return nacks;
-    }
-
-    void tell() throws IOException {
+    @Override
+    protected void run() throws IOException {
         List<NodeStorage> storages = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
             disks[i] = SimulatedDisks.empty();
@@ -151,6 +119,7 @@ final class NodesStory {
     // Nodes.
 
     private void start(int number, NodeStorage storage) throws IOException {
+        trace("start node " + number);
         Incarnation self = storage.incarnation();
         List<ClusterQueues> queues = new ArrayList<>();
         SimulatedNode node = new SimulatedNode(
@@ -183,7 +152,8 @@ final class NodesStory {
         if (node == null) {
             return;
         }
-        kills++;
+        trace("kill node " + number);
+        counts.add("kills");
         assertThat(node.failures()).isEmpty();
         links.leave(number);
         node.kill();
@@ -205,11 +175,18 @@ final class NodesStory {
                 }
             }
             case 3 -> {
-                cuts++;
+                trace("reset the link from " + one + " to " + other);
+                counts.add("cuts");
                 links.reset(one, other);
             }
-            case 4 -> network.cut(one, other);
-            case 5, 6 -> network.heal(one, other);
+            case 4 -> {
+                trace("cut the network from " + one + " to " + other);
+                network.cut(one, other);
+            }
+            case 5, 6 -> {
+                trace("heal the network from " + one + " to " + other);
+                network.heal(one, other);
+            }
             case 7, 8, 9, 10 -> simulation.advance(random.nextInt(50));
             case 11 -> simulation.advance(random.nextInt(2_000));
             case 12 -> {
@@ -232,8 +209,8 @@ final class NodesStory {
         Client client = client();
         if (client != null) {
             client.publish(queue(home));
-            int before = confirmed.size();
-            for (int step = 0; step < 200 && confirmed.size() == before; step++) {
+            int before = ledger.confirmed().size();
+            for (int step = 0; step < 200 && ledger.confirmed().size() == before; step++) {
                 simulation.step();
                 client.listen();
             }
@@ -252,9 +229,7 @@ final class NodesStory {
     private final class Client implements SimulatedClient.Listener {
         final SimulatedNode node;
         final SimulatedClient peer;
-        private final int number = ++clientsSeen;
-        private final UnconfirmedMessages outstanding = new UnconfirmedMessages();
-        private PublishersOrder orders = new PublishersOrder();
+        private final ConfirmLedger.Account account = ledger.openAccount();
         private boolean consumes;
 
         /** What it fetched and has not settled yet, by tag. */
@@ -267,7 +242,7 @@ final class NodesStory {
 
         Client(SimulatedNode node) {
             this.node = node;
-            this.peer = new SimulatedClient(node, number, node.loops().get(random.nextInt(LOOPS)), this);
+            this.peer = new SimulatedClient(node, account.number(), node.loops().get(random.nextInt(LOOPS)), this);
             peer.send(PUBLISHING, new Method.ChannelOpen());
             peer.send(PUBLISHING, new Method.ConfirmSelect(false));
             peer.send(FETCHING, new Method.ChannelOpen());
@@ -297,7 +272,7 @@ final class NodesStory {
                 case 4 -> {
                     Map.Entry<Long, String> first = held.pollFirstEntry();
                     if (first != null) { // Its home may have been lost, and be there again.
-                        acknowledged.add(first.getValue());
+                        ledger.acknowledged(first.getValue());
                         peer.send(FETCHING, new Method.BasicAck(first.getKey(), false));
                     }
                 }
@@ -306,8 +281,8 @@ final class NodesStory {
         }
 
         void publish(String queue) {
-            String name = outstanding.next(queue + "-" + number);
-            published.add(name);
+            String name = account.publish(queue);
+            trace("publish " + name);
             peer.publish(PUBLISHING, "", queue, SimulatedClient.PERSISTENT, name);
         }
 
@@ -323,9 +298,9 @@ final class NodesStory {
         @Override
         public void received(int channel, Method method, SimulatedClient.@Nullable Content content) {
             if (method instanceof Method.BasicAck ack) {
-                confirmed.addAll(outstanding.settle(ack));
+                account.settle(ack);
             } else if (method instanceof Method.BasicNack nack) {
-                nacks += outstanding.settle(nack).size();
+                account.settle(nack);
             } else if (method instanceof Method.BasicGetOk got && content != null) {
                 got(FETCHING, got.deliveryTag(), got.redelivered(), content.body());
             } else if (method instanceof Method.BasicDeliver delivered && content != null) {
@@ -346,19 +321,13 @@ final class NodesStory {
         }
 
         private void got(int channel, long tag, boolean redelivered, String name) {
-            assertThat(published).contains(name);
-            if (!redelivered) {
-                assertThat(delivered.add(name))
-                        .as("%s comes for the first time", name)
-                        .isTrue();
-                orders.expectNext(name);
-            }
+            account.delivered(name, redelivered);
             if (isDraining) {
                 drained.add(name);
                 peer.send(channel, new Method.BasicAck(tag, false));
                 peer.send(channel, new Method.BasicGet(name.substring(0, name.indexOf('-')), false));
             } else if (random.nextInt(4) > 0) {
-                acknowledged.add(name);
+                ledger.acknowledged(name);
                 peer.send(channel, new Method.BasicAck(tag, false));
             } else if (random.nextBoolean()) {
                 peer.send(channel, new Method.BasicNack(tag, false, true));
@@ -374,7 +343,7 @@ final class NodesStory {
         clients.forEach(client -> client.peer.hangUp());
         clients.clear();
         rest(200);
-        int nacksBefore = nacks;
+        int nacksBefore = ledger.nacked().size();
         for (SimulatedNode node : nodes) {
             Client client = new Client(Objects.requireNonNull(node));
             clients.add(client);
@@ -383,8 +352,8 @@ final class NodesStory {
             }
         }
         rest(500);
-        assertThat(nacks).as("each node serves all queues").isEqualTo(nacksBefore);
-        assertThat(clients).allMatch(client -> client.outstanding.isEmpty());
+        assertThat(ledger.nacked()).as("each node serves all queues").hasSize(nacksBefore);
+        assertThat(clients).noneMatch(client -> client.account.awaitsConfirms());
         for (int home = 0; home < NODES; home++) {
             Client client = clients.get(random.nextInt(NODES));
             client.drained.clear();
@@ -393,22 +362,11 @@ final class NodesStory {
                 had = client.drained.size();
                 rest(500);
             }
-            check(queue(home) + "-", client.drained);
+            ledger.expectComplete(queue(home), client.drained);
         }
         for (int home = 0; home < NODES; home++) {
             stop(home);
         }
-    }
-
-    private void check(String prefix, List<String> found) {
-        assertThat(found).doesNotHaveDuplicates().allMatch(one -> one.startsWith(prefix));
-        Set<String> lost = new HashSet<>(confirmed);
-        lost.removeIf(one -> !one.startsWith(prefix));
-        lost.removeAll(acknowledged);
-        lost.removeAll(found);
-        assertThat(lost).as("confirmed and gone").isEmpty();
-        PublishersOrder orders = new PublishersOrder();
-        found.forEach(orders::expectNext);
     }
 
     private void stop(int number) throws IOException {

@@ -21,11 +21,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -70,10 +72,8 @@ final class QueueStory extends Story {
     /** All else that the broker sent during the last operation, except confirms. */
     private final List<Received> replies = new ArrayList<>();
 
-    /** Whether the model confirms a message, and whether the broker did, by name. */
-    private final Map<String, Boolean> expectedConfirms = new HashMap<>();
-
-    private final Map<String, Boolean> confirms = new HashMap<>();
+    private final Set<String> expectedConfirms = new HashSet<>();
+    private final Set<String> expectedNacks = new HashSet<>();
 
     private SimulatedDisk catalogDisk = new SimulatedDisk();
     private SimulatedDisk messageDisk = new SimulatedDisk();
@@ -82,7 +82,7 @@ final class QueueStory extends Story {
     private int lastId;
     private SimulatedNode node;
     private SimulatedClient client;
-    private UnconfirmedMessages unconfirmed;
+    private ConfirmLedger.Account account;
 
     @SuppressWarnings("NullAway.Init") // The story begins by starting a node.
     QueueStory(long seed) {
@@ -161,16 +161,14 @@ final class QueueStory extends Story {
                 null,
                 null,
                 null);
-        String name = unconfirmed.next(message.toString());
+        String name = account.publish(QUEUE);
         client.publish(CONTROL, "", QUEUE, properties, body(message));
         rest();
         if (client.isHeldByAlarm()) {
             counts.add("blocked publishes");
             withAmpleMemory(this::rest);
         }
-        boolean accepted = model.publish(message);
-        expectedConfirms.put(name, accepted);
-        counts.add(accepted ? "confirms" : "nacks");
+        (model.publish(message) ? expectedConfirms : expectedNacks).add(name);
     }
 
     private void get(Worker worker, boolean noAck) {
@@ -334,7 +332,7 @@ final class QueueStory extends Story {
                 SimulatedStore.shape(memoryBytes));
         client = new SimulatedClient(
                 node, 1, node.loops().get(random.nextInt(node.loops().size())), this::received);
-        unconfirmed = new UnconfirmedMessages();
+        account = ledger.openAccount();
         send(CONTROL, new Method.ChannelOpen());
         call(CONTROL, new Method.ConfirmSelect(false));
         workers.clear();
@@ -392,9 +390,9 @@ final class QueueStory extends Story {
     private void received(int channel, Method method, @Nullable Content content) {
         assertThat(method).isNotInstanceOf(Method.ChannelClose.class);
         if (method instanceof Method.BasicAck ack) {
-            unconfirmed.settle(ack).forEach(name -> confirms.put(name, true));
+            account.settle(ack);
         } else if (method instanceof Method.BasicNack nack) {
-            unconfirmed.settle(nack).forEach(name -> confirms.put(name, false));
+            account.settle(nack);
         } else if (method instanceof Method.BasicDeliver && channel != CONTROL) {
             deliveries.add(new Received(channel, method, content));
         } else {
@@ -426,7 +424,8 @@ final class QueueStory extends Story {
     private void awaitConfirms() {
         advance(SimulatedNode.WRITE_BEHIND_MILLIS);
         compare();
-        assertThat(confirms).as("confirms (true) and nacks").isEqualTo(expectedConfirms);
+        assertThat(ledger.confirmed()).as("confirms").isEqualTo(expectedConfirms);
+        assertThat(ledger.nacked()).as("nacks").isEqualTo(expectedNacks);
     }
 
     private Consumer expectDelivery(Message message, List<Consumer> candidates) {

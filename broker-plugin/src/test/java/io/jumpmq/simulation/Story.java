@@ -15,6 +15,8 @@ public abstract class Story {
     /** How often notable events happened, so that a test can check that its seeds reach them. */
     protected final EventCounts counts = new EventCounts();
 
+    protected final ConfirmLedger ledger = new ConfirmLedger(counts);
+
     private final Deque<String> trace = new ArrayDeque<>();
     private int steps;
 

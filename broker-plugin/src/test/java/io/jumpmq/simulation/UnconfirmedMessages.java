@@ -37,6 +37,7 @@ public final class UnconfirmedMessages {
     private List<String> settle(long tag, boolean multiple) {
         Set<Long> settled = multiple ? Set.copyOf(names.headMap(tag, true).keySet()) : Set.of(tag);
         assertThat(names.keySet()).as("what is answered once").containsAll(settled);
+        assertThat(settled).as("the messages that tag %d answers", tag).isNotEmpty();
         return settled.stream().map(names::remove).toList();
     }
 }

@@ -2,7 +2,7 @@ package io.jumpmq.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
+import io.jumpmq.simulation.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -10,37 +10,19 @@ import org.junit.jupiter.api.Test;
 class BrokerOnDiskTest {
     @Test
     void whatWasPromisedSurvives() {
-        run(1, 60);
+        run(Seeds.from(1, 60));
     }
 
     @Test
     @Tag("long")
     void whatWasPromisedSurvivesInTheLongRun() {
-        run(100_000, 5_000);
+        run(Seeds.from(100_000, 5_000));
     }
 
-    private static void run(long firstSeed, int count) {
-        int operations = 0;
-        int confirmed = 0;
-        int lives = 0;
-        int refusals = 0;
-        for (long seed = firstSeed; seed < firstSeed + count; seed++) {
-            BrokerStory story = new BrokerStory(seed);
-            try {
-                story.tell();
-            } catch (IOException | RuntimeException | AssertionError e) {
-                throw new AssertionError(
-                        "seed " + seed + ", life " + story.lives() + ", operation " + story.operations(), e);
-            }
-            operations += story.operations();
-            confirmed += story.confirmed();
-            lives += story.lives();
-            refusals += story.refusals();
-        }
-        System.out.printf(
-                "Broker on disk: %,d operations in %,d lives, %,d messages confirmed; %,d damaged copies refused%n",
-                operations, lives, confirmed, refusals);
-        assertThat(refusals).isBetween(1, lives);
-        assertThat(confirmed).isGreaterThan(operations / 10);
+    private static void run(Seeds seeds) {
+        seeds.run(BrokerStory::new, counts -> {
+            assertThat(counts.of("refused damage")).isBetween(1L, counts.of("starts"));
+            assertThat(counts.of("confirmed copies")).isGreaterThan(counts.of("operations") / 10);
+        });
     }
 }

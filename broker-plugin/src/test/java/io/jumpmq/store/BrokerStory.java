@@ -11,8 +11,11 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.simulation.ConfirmLedger;
+import io.jumpmq.simulation.PublishersOrder;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.simulation.Story;
 import io.jumpmq.store.format.DamagedException;
 import io.jumpmq.store.format.Watermark;
 import io.jumpmq.store.messages.MessageSegments;
@@ -34,7 +37,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>nothing that has expired is delivered.
  * </ul>
  */
-final class BrokerStory {
+final class BrokerStory extends Story {
     private static final long TTL_MILLIS = 5_000;
     private static final int MAX_WAITS = 5;
     private static final int CLIENTS = 4;
@@ -171,8 +173,6 @@ final class BrokerStory {
     /** Something delivered and not settled. */
     private record Held(long tag, Copy copy, boolean dead) {}
 
-    private final SplittableRandom random;
-
     /** For what happens to copies of the disks: it must not change the story. */
     private final SplittableRandom damage;
 
@@ -180,17 +180,13 @@ final class BrokerStory {
     private SimulatedDisk messageDisk = new SimulatedDisk();
     private long nowMillis = 1_700_000_000_000L;
 
-    private final Map<Kind, Map<String, Copy>> ledger = new EnumMap<>(Kind.class);
+    private final Map<Kind, Map<String, Copy>> copiesByQueue = new EnumMap<>(Kind.class);
     private final Set<Kind> unstable = new HashSet<>();
     private final List<Client> clients = new ArrayList<>();
 
     /** Those that have hung up, which not all need know yet: what they asked for may still be done for them. */
     private final List<Client> leaving = new ArrayList<>();
 
-    private int clientsSeen;
-    private int operations;
-    private int refusals;
-    private int confirmed;
     private int lives;
 
     /** Whether a life began with all that was in the life before. */
@@ -200,15 +196,18 @@ final class BrokerStory {
 
     @SuppressWarnings("NullAway.Init") // Each life begins with a node.
     BrokerStory(long seed) {
-        this.random = new SplittableRandom(seed);
+        super(seed);
         this.damage = new SplittableRandom(~seed);
     }
 
     // One story: several lives of a broker on the same disks.
 
-    void tell() throws IOException {
+    @Override
+    protected void run() throws IOException {
         int max = 3 + random.nextInt(5);
         for (lives = 1; lives <= max; lives++) {
+            trace("start " + lives);
+            counts.add("starts");
             open();
             declare();
             startedClean = false;
@@ -229,7 +228,6 @@ final class BrokerStory {
                 crash();
             }
         }
-        lives--;
     }
 
     /** Starts on what is on the disks; sometimes the power goes before that is done. */
@@ -248,7 +246,7 @@ final class BrokerStory {
         }
         boolean hasFiles = messageDisk.list().contains(Watermark.NAME);
         if (hasFiles) {
-            refusals += new StoreFiles(catalogDisk, messageDisk).survivesDamage(damage) ? 1 : 0;
+            counts.add("refused damage", new StoreFiles(catalogDisk, messageDisk).survivesDamage(damage) ? 1 : 0);
         }
         node = start();
         check();
@@ -265,6 +263,7 @@ final class BrokerStory {
     }
 
     private void crash() {
+        trace("crash");
         powerLoss();
         clients.forEach(client -> forEach(client::mayTake));
         clients.clear();
@@ -277,6 +276,7 @@ final class BrokerStory {
     }
 
     private void stop() {
+        trace("stop");
         if (random.nextBoolean()) { // Else in the middle of everything.
             settle();
             clients.forEach(Client::cancelAll);
@@ -306,34 +306,16 @@ final class BrokerStory {
         crash();
     }
 
-    int operations() {
-        return operations;
-    }
-
-    /** How often a start has refused what was damaged. */
-    int refusals() {
-        return refusals;
-    }
-
-    /** How many messages were confirmed, in one queue each. */
-    int confirmed() {
-        return confirmed;
-    }
-
-    int lives() {
-        return lives;
-    }
-
     private interface Visitor {
         void visit(Copy copy);
     }
 
     private void forEach(Visitor visitor) {
-        ledger.values().forEach(copies -> copies.values().forEach(visitor::visit));
+        copiesByQueue.values().forEach(copies -> copies.values().forEach(visitor::visit));
     }
 
     private Map<String, Copy> copies(Kind queue) {
-        return ledger.computeIfAbsent(queue, unused -> new LinkedHashMap<>());
+        return copiesByQueue.computeIfAbsent(queue, unused -> new LinkedHashMap<>());
     }
 
     private void declare() {
@@ -395,7 +377,7 @@ final class BrokerStory {
 
     private Set<String> living(Kind kind, List<Stored> stored) {
         Set<String> names = new HashSet<>();
-        Map<String, Integer> last = new HashMap<>();
+        PublishersOrder order = new PublishersOrder();
         for (Stored one : stored) {
             String name = name(new String(one.message().body(), UTF_8));
             Copy copy = copies(kind).get(name);
@@ -413,12 +395,7 @@ final class BrokerStory {
                         .as("when %s expires", what)
                         .isBetween(copy.expiresAtMillis, copy.expiresAtMillis + copy.heldMillis);
             }
-            String publisher = name.substring(0, name.lastIndexOf('.'));
-            int number = Integer.parseInt(name.substring(name.lastIndexOf('.') + 1));
-            assertThat(number)
-                    .as("%s comes after %s", what, last.get(publisher))
-                    .isGreaterThan(last.getOrDefault(publisher, -1));
-            last.put(publisher, number);
+            order.expectNext(name);
         }
         return names;
     }
@@ -490,7 +467,7 @@ final class BrokerStory {
     }
 
     private void operate() {
-        operations++;
+        counts.add("operations");
         Client client = client(random.nextInt(CLIENTS));
         switch (random.nextInt(40)) {
             case 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13 -> client.publish(CONFIRMS, queue());
@@ -588,6 +565,7 @@ final class BrokerStory {
 
     /** Everything that is there is taken out, and it is what has to be. */
     private void drain() {
+        trace("drain");
         settle();
         clients.forEach(Client::hangUp);
         clients.clear();
@@ -621,10 +599,11 @@ final class BrokerStory {
     // A client, and what it knows.
 
     private final class Client implements SimulatedClient.Listener {
-        final int id = ++clientsSeen;
+        final ConfirmLedger.Account account = ledger.openAccount();
+        final int id = account.number();
         final SimulatedClient peer = new SimulatedClient(
                 node, id, node.loops().get(random.nextInt(node.loops().size())), this);
-        final TreeMap<Long, List<Copy>> unconfirmed = new TreeMap<>();
+        final Map<String, List<Copy>> unconfirmed = new HashMap<>();
         final List<Held> held = new ArrayList<>();
         /** In their order, but for those of which it knows that the broker has heard it. */
         final ArrayDeque<Copy> acknowledged = new ArrayDeque<>();
@@ -643,13 +622,12 @@ final class BrokerStory {
         /** The queues that it has ever asked for messages. */
         final Set<Kind> asked = EnumSet.noneOf(Kind.class);
 
-        final Map<String, Integer> lastSeen = new HashMap<>();
+        final PublishersOrder firstDeliveries = new PublishersOrder();
 
         @Nullable Set<Copy> drained;
 
         int emptied;
         int acknowledgements;
-        long nextConfirm = 1;
         int nextNumber;
         boolean lost;
 
@@ -695,12 +673,14 @@ final class BrokerStory {
         }
 
         void deleteAndDeclare(Kind kind) {
+            trace("delete and declare " + kind);
             copies(kind).values().forEach(copy -> copy.mayBeGone = true);
             peer.send(CONFIRMS, new Method.QueueDelete(kind.name(), false, false, false));
             declare(kind);
         }
 
         void purge(Kind kind) {
+            trace("purge " + kind);
             copies(kind).values().forEach(copy -> copy.mayBeGone = true);
             peer.send(CONFIRMS, new Method.QueuePurge(kind.name(), false));
             declare(kind); // What is published until that is answered may be purged, too.
@@ -719,7 +699,8 @@ final class BrokerStory {
         }
 
         private void publish(int channel, String exchange, String key, List<Kind> to) {
-            String name = id + "." + channel + "." + nextNumber++;
+            String name = channel == CONFIRMS ? account.publish("any") : "tx-" + id + "-" + nextNumber++;
+            trace("publish " + name + " to " + to);
             boolean persistent = random.nextInt(5) > 0;
             long ttl = to.contains(Kind.DYING) && random.nextInt(5) == 0 ? 1 + random.nextInt(6_000) : Long.MAX_VALUE;
             List<Copy> copies = new ArrayList<>();
@@ -732,7 +713,7 @@ final class BrokerStory {
             }
             published.addAll(copies);
             if (channel == CONFIRMS) {
-                unconfirmed.put(nextConfirm++, copies);
+                unconfirmed.put(name, copies);
             } else {
                 toBeCommitted.addAll(copies);
                 copies.forEach(copy -> copy.uncertain = true);
@@ -885,6 +866,7 @@ final class BrokerStory {
         }
 
         void hangUp() {
+            trace("client " + id + " disconnects");
             peer.hangUp();
             for (Held one : held) {
                 one.copy.holder = null;
@@ -926,9 +908,9 @@ final class BrokerStory {
         @Override
         public void received(int channel, Method method, SimulatedClient.@Nullable Content content) {
             if (method instanceof Method.BasicAck ack) {
-                confirm(ack.deliveryTag(), ack.multiple(), true);
+                answeredCopies(account.settle(ack)).forEach(this::confirmed);
             } else if (method instanceof Method.BasicNack nack) {
-                confirm(nack.deliveryTag(), nack.multiple(), false);
+                answeredCopies(account.settle(nack)).forEach(copy -> copy.mayBeGone = true);
             } else if (method instanceof Method.TxCommitOk) {
                 committing.remove(0).forEach(copy -> {
                     copy.uncertain = copy.queue == Kind.FULL || copy.queue == Kind.DYING;
@@ -969,21 +951,15 @@ final class BrokerStory {
             }
         }
 
-        private void confirm(long number, boolean multiple, boolean accepted) {
-            Map<Long, List<Copy>> settled =
-                    multiple ? unconfirmed.headMap(number, true) : unconfirmed.subMap(number, true, number, true);
-            assertThat(settled).as("what is confirmed").isNotEmpty();
-            for (List<Copy> copies : settled.values()) {
-                for (Copy copy : copies) {
-                    if (accepted) {
-                        confirmed++;
-                        keep(copy);
-                    } else {
-                        copy.mayBeGone = true;
-                    }
-                }
-            }
-            settled.clear();
+        private List<Copy> answeredCopies(List<String> names) {
+            return names.stream()
+                    .flatMap(name -> Objects.requireNonNull(unconfirmed.remove(name)).stream())
+                    .toList();
+        }
+
+        private void confirmed(Copy copy) {
+            counts.add("confirmed copies");
+            keep(copy);
         }
 
         private void keep(Copy copy) {
@@ -1065,18 +1041,9 @@ final class BrokerStory {
         /** Among what one publisher sent and nobody has seen before. */
         private void requireOrder(Copy copy, boolean redelivered, SimulatedClient.Content content, String how) {
             if (!redelivered) {
-                String publisher = how
-                        + copy.queue
-                        + copy.name.substring(0, copy.name.lastIndexOf('.'))
-                        + "/"
-                        + rank(
-                                copy.queue,
-                                Objects.requireNonNull(content.properties().priority()));
-                int number = Integer.parseInt(copy.name.substring(copy.name.lastIndexOf('.') + 1));
-                assertThat(number)
-                        .as("%s comes in its order", copy)
-                        .isGreaterThan(lastSeen.getOrDefault(publisher, -1));
-                lastSeen.put(publisher, number);
+                int rank = rank(
+                        copy.queue, Objects.requireNonNull(content.properties().priority()));
+                firstDeliveries.expectNext(how + " from " + copy.queue + " at rank " + rank + ": " + copy.name);
             }
         }
     }
