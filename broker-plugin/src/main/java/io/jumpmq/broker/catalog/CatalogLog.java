@@ -96,7 +96,7 @@ public interface CatalogLog {
                     -1,
                     new AmqpException(
                             ReplyCode.RESOURCE_ERROR,
-                            "the disk is full: nothing can be added until there is room again; what there is can be deleted"));
+                            "the disk is full: nothing can be added until space is freed; deletions are still allowed"));
         }
 
         /** No log keeps so much at once. */
@@ -125,8 +125,8 @@ public interface CatalogLog {
             } else if (this instanceof TooLarge large) {
                 return new AmqpException(
                         ReplyCode.PRECONDITION_FAILED,
-                        "this takes " + large.bytes + " bytes to record; the limit is " + large.limit
-                                + ": ask for it in parts");
+                        "the request takes " + large.bytes + " bytes to record; the limit is " + large.limit
+                                + ": split it into smaller requests");
             } else if (this instanceof NoQuorum none) {
                 return new NoQuorumException(none.why);
             } else if (this instanceof Unknown unknown) {
@@ -135,7 +135,7 @@ public interface CatalogLog {
             if (this instanceof NotEverywhere late) {
                 return new AmqpException(
                         ReplyCode.PRECONDITION_FAILED,
-                        "it is committed; " + String.join(", ", late.behind)
+                        "the change is committed, but " + String.join(", ", late.behind)
                                 + (late.behind.size() == 1 ? " has" : " have") + " not applied it yet");
             }
             return this instanceof Failed ? new AmqpException(ReplyCode.INTERNAL_ERROR, "INTERNAL_ERROR") : null;

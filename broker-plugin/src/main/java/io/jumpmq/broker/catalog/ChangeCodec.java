@@ -103,8 +103,8 @@ public final class ChangeCodec {
         if (bytes > Change.MAX_BYTES) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    (change instanceof Change.RingRestored ? "a ring" : "a definition") + " that takes " + bytes
-                            + " bytes cannot be kept; the limit is " + Change.MAX_BYTES);
+                    (change instanceof Change.RingRestored ? "a ring" : "a definition") + " of " + bytes
+                            + " bytes is too large to store; the limit is " + Change.MAX_BYTES);
         }
     }
 }

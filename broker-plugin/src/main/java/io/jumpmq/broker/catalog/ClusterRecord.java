@@ -117,23 +117,22 @@ public final class ClusterRecord {
         if (command.catalogVersion() < version) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    "node '" + member.name() + "' runs " + member.version()
-                            + ", which is too old for this cluster: it needs newer software");
+                    "node '" + member.name() + "' runs version " + member.version()
+                            + ", which is too old for this cluster: upgrade the node");
         }
         for (Member other : members()) {
             if (other.name().equals(member.name()) && !other.id().equals(member.id())) {
                 throw new AmqpException(
                         ReplyCode.PRECONDITION_FAILED,
-                        "there is a node '" + member.name()
-                                + "' already, and it is another one: choose another name, or"
-                                + " have the cluster forget the old node if it is gone for good");
+                        "the cluster already has a different node named '" + member.name() + "': choose another name,"
+                                + " or remove the old node with 'jumpmq cluster forget' if it will not return");
             }
         }
         if (!members.containsKey(member.id()) && members.size() >= MAX_MEMBERS) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    "the cluster has " + members.size() + " nodes, and can have no more: have it forget one that is"
-                            + " gone for good");
+                    "the cluster already has the maximum of " + MAX_MEMBERS + " nodes:"
+                            + " remove one with 'jumpmq cluster forget' first");
         }
         Change.MemberPut put = new Change.MemberPut(member, command.catalogVersion());
         if (put.equals(members.get(member.id()))) {
@@ -160,14 +159,14 @@ public final class ClusterRecord {
 
     void requireFounded() {
         if (founded == null) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "this node belongs to no cluster");
+            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "this node is not a member of a cluster");
         }
     }
 
     /** Lets the members of a cluster pass, and everybody where there is none. */
     void requireMember(NodeId node) {
         if (hasLost(node)) {
-            throw new AmqpException(ReplyCode.NOT_FOUND, "node " + node + " is no member of the cluster");
+            throw new AmqpException(ReplyCode.NOT_FOUND, "node " + node + " is not a member of the cluster");
         }
     }
 

@@ -126,7 +126,8 @@ final class Decisions implements Command.Visitor<List<Change>> {
         Incarnation alive = catalog.incarnation(connection.node().node());
         if (alive != null && connection.node().endedBefore(alive)) {
             throw new AmqpException(
-                    ReplyCode.NOT_ALLOWED, "connection " + connection + " has ended: its node lives as " + alive);
+                    ReplyCode.NOT_ALLOWED,
+                    "connection " + connection + " is closed: its node has restarted as " + alive);
         }
     }
 

@@ -154,7 +154,8 @@ public final class ExchangeRecord implements Destination {
         if (waitsForType()) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    this + " waits for its type '" + type() + "', which no plugin brings: it can only be deleted");
+                    this + " has type '" + type() + "', whose plugin is not installed:"
+                            + " install the plugin or delete the exchange");
         }
     }
 

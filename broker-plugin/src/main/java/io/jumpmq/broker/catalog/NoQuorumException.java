@@ -9,6 +9,6 @@ public final class NoQuorumException extends AmqpException {
 
     /** With the reason why nothing can be agreed on. */
     public NoQuorumException(String why) {
-        super(ReplyCode.PRECONDITION_FAILED, "nothing can be changed for now: " + why + "; try again later");
+        super(ReplyCode.PRECONDITION_FAILED, "cluster metadata cannot be changed now: " + why + "; try again later");
     }
 }

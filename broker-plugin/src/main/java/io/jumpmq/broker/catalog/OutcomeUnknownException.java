@@ -8,8 +8,6 @@ public final class OutcomeUnknownException extends AmqpException {
     private static final long serialVersionUID = 1L;
 
     OutcomeUnknownException(String why) {
-        super(
-                ReplyCode.PRECONDITION_FAILED,
-                "nobody knows yet whether this is done: " + why + "; look, or ask for it again");
+        super(ReplyCode.PRECONDITION_FAILED, "outcome unknown: " + why + "; it is safe to retry");
     }
 }

@@ -198,8 +198,8 @@ public record Policy(
         try {
             return NamePattern.of(pattern);
         } catch (PatternSyntaxException e) {
-            throw invalid("the pattern \"" + e.getPattern() + "\" is no regular expression: " + e.getDescription()
-                    + " at character " + e.getIndex());
+            throw invalid("the pattern \"" + e.getPattern() + "\" is not a valid regular expression: "
+                    + e.getDescription() + " at character " + e.getIndex());
         }
     }
 
@@ -220,12 +220,12 @@ public record Policy(
             throw invalid(value + " is not a valid " + text);
         }
         if (key.equals("dead-letter-routing-key") && !ShortString.fits(String.valueOf(value))) {
-            throw invalid("a " + text + " has at most " + ShortString.MAX_BYTES + " bytes");
+            throw invalid("a " + text + " must not be longer than " + ShortString.MAX_BYTES + " bytes");
         }
         if (value instanceof String || value instanceof Boolean || value instanceof Long || value instanceof Double) {
             return value;
         }
-        throw invalid(key + " cannot be " + value);
+        throw invalid(value + " is not a valid value for " + key);
     }
 
     private static AmqpException invalid(String why) {

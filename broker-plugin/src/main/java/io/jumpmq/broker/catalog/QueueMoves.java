@@ -24,7 +24,7 @@ final class QueueMoves {
         }
         Incarnation home = catalog.incarnation(to);
         if (home == null) {
-            throw new AmqpException(ReplyCode.NOT_FOUND, "no node " + to + " has ever begun");
+            throw new AmqpException(ReplyCode.NOT_FOUND, "node " + to + " has never started");
         }
         requireMovable(queue);
         QueueSite site = new QueueSite(home, catalog.highestQueueId() + 1);
@@ -35,7 +35,7 @@ final class QueueMoves {
         if (queue.isExclusive()) {
             throw refused(queue + " is exclusive: it stays on the node of its connection");
         } else if (queue.move() != null) {
-            throw refused(queue + " is moving already: wait until that is over");
+            throw refused(queue + " is already being moved: wait until that move has finished");
         }
     }
 

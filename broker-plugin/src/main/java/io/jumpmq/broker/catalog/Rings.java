@@ -45,7 +45,7 @@ public final class Rings {
 
         @Override
         public RingMember decode(byte[] bytes) {
-            throw new UnsupportedOperationException("names alone are no destinations");
+            throw new UnsupportedOperationException("this codec only encodes destination names");
         }
     };
 
@@ -152,7 +152,8 @@ public final class Rings {
                                 + weight.weight());
             }
             if (wanted.put(destination, weight.weight()) != null) {
-                throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "two weights for " + destination);
+                throw new AmqpException(
+                        ReplyCode.PRECONDITION_FAILED, "more than one weight is given for " + destination);
             }
         }
         return wanted;
@@ -206,8 +207,8 @@ public final class Rings {
         if (array.algorithm() != now.algorithm()) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    "the ring is one of '" + array.algorithm() + "', " + vhost.requireExchange(exchange)
-                            + " hashes by '" + now.algorithm() + "'");
+                    "cannot restore a ring with hash algorithm '" + array.algorithm() + "': "
+                            + vhost.requireExchange(exchange) + " uses '" + now.algorithm() + "'");
         }
         if (array.epoch() > MAX_RESTORED_EPOCH) {
             throw new AmqpException(

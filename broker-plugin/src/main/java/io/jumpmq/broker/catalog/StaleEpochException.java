@@ -11,6 +11,6 @@ public final class StaleEpochException extends AmqpException {
         super(
                 ReplyCode.PRECONDITION_FAILED,
                 "the ring of " + exchange + " is at epoch " + epoch + ", not " + wanted
-                        + ": it has changed since you looked");
+                        + ": it was changed after you read it; read it again and retry");
     }
 }

@@ -162,7 +162,8 @@ final class Topology {
     static void requireShort(String what, String text) {
         if (!ShortString.fits(text)) {
             throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED, what + " has at most " + ShortString.MAX_BYTES + " bytes");
+                    ReplyCode.PRECONDITION_FAILED,
+                    what + " must not be longer than " + ShortString.MAX_BYTES + " bytes");
         }
     }
 

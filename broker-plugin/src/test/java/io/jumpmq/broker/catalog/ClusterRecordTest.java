@@ -59,7 +59,7 @@ class ClusterRecordTest {
     void twoMembersHaveTwoNames() {
         assertThatThrownBy(() -> perform(new Command.AdmitMember(member(new Incarnation(NodeId.of(0, 3), 1), "n2"), 1)))
                 .isInstanceOf(AmqpException.class)
-                .hasMessageContaining("there is a node 'n2' already");
+                .hasMessageContaining("already has a different node named 'n2'");
         assertThat(catalog.decide(new Command.AdmitMember(member(TWO, "n2"), 1)))
                 .as("it is one already")
                 .isEmpty();
@@ -71,7 +71,7 @@ class ClusterRecordTest {
             perform(new Command.AdmitMember(member(new Incarnation(NodeId.of(0, i), 1), "n" + i), 1));
         }
         assertThatThrownBy(() -> perform(new Command.AdmitMember(member(new Incarnation(NodeId.of(0, 9), 1), "n9"), 1)))
-                .hasMessageContaining("the cluster has 7 nodes, and can have no more");
+                .hasMessageContaining("already has the maximum of 7 nodes");
     }
 
     @Test
@@ -108,7 +108,7 @@ class ClusterRecordTest {
                 .extracting(QueueRecord::name)
                 .containsExactly("here");
         assertThat(catalog.cluster().member(TWO.node())).isNull();
-        assertThatThrownBy(() -> declare("late", TWO)).hasMessageContaining("is no member");
+        assertThatThrownBy(() -> declare("late", TWO)).hasMessageContaining("is not a member");
     }
 
     @Test

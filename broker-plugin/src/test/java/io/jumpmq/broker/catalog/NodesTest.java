@@ -82,10 +82,10 @@ class NodesTest {
         catalog.run(new Command.ReleaseNode(HERE.next(0)));
         assertThatThrownBy(() -> queue("late", false, true, new ConnectionId(HERE, 1)))
                 .isInstanceOf(AmqpException.class)
-                .hasMessageContaining("has ended");
+                .hasMessageContaining("its node has restarted");
         assertThatThrownBy(() -> exchange("late", false, HERE))
                 .isInstanceOf(AmqpException.class)
-                .hasMessageContaining("has ended");
+                .hasMessageContaining("its node has restarted");
         assertThat(names()).isEmpty();
     }
 

@@ -142,11 +142,13 @@ class PolicyTest {
         refused("0 is not a valid queue expiry", Map.of("expires", 0));
         refused("1.5 is not a valid message TTL", Map.of("message-ttl", 1.5));
         refused("drop is not a valid overflow value", Map.of("overflow", "drop"));
-        refused("a dead letter routing key has at most 255 bytes", Map.of("dead-letter-routing-key", "é".repeat(128)));
+        refused(
+                "a dead letter routing key must not be longer than 255 bytes",
+                Map.of("dead-letter-routing-key", "é".repeat(128)));
         refused("7 is not a valid dead letter exchange name", Map.of("dead-letter-exchange", 7));
         assertThatThrownBy(() -> Policy.of("p", "(", Target.ALL, 0, Map.of("expires", 1), false))
                 .isInstanceOf(AmqpException.class)
-                .hasMessageContaining("is no regular expression");
+                .hasMessageContaining("is not a valid regular expression");
         assertThatThrownBy(() -> Policy.of("p", "x".repeat(300_000), Target.ALL, 0, Map.of("expires", 1), false))
                 .isInstanceOf(AmqpException.class)
                 .hasMessageContaining("more than 4096 characters");

@@ -101,13 +101,13 @@ class QueueMovesTest {
     void whatCannotBeMovedIsRefusedWithTheReason() {
         declare("mine", true, true);
         assertThatThrownBy(() -> move("mine", 2)).hasMessageContaining("it stays on the node of its connection");
-        assertThatThrownBy(() -> move("q", 4)).hasMessageContaining("is no member");
+        assertThatThrownBy(() -> move("q", 4)).hasMessageContaining("is not a member");
         assertThatThrownBy(() -> move("none", 2)).hasMessageContaining("no queue 'none'");
         move("q", 1);
         assertThat(queue().move()).as("it is there").isNull();
         move("q", 2);
         move("q", 2);
-        assertThatThrownBy(() -> move("q", 3)).hasMessageContaining("is moving already");
+        assertThatThrownBy(() -> move("q", 3)).hasMessageContaining("is already being moved");
     }
 
     @Test

@@ -199,8 +199,8 @@ class WaitingExchangeTest {
 
         assertThat(node.exchange().waitsForType()).isTrue();
         assertThat(node.exchange().type()).isEqualTo("x-historic");
-        String waits = "exchange 'x' in vhost '/' waits for its type 'x-historic', which no plugin brings: "
-                + "it can only be deleted";
+        String waits = "exchange 'x' in vhost '/' has type 'x-historic', whose plugin is not installed: "
+                + "install the plugin or delete the exchange";
         assertRefused(node, Node.bind("other", "a", 0), waits);
         assertRefused(node, Node.bind("q", "a", 0), waits);
         assertRefused(node, Node.unbind(Node.bind("q", "a", 0)), waits);
