@@ -149,7 +149,7 @@ final class ClusterMembership implements AutoCloseable {
             release(broker, Long.MAX_VALUE);
             formation.requireWanted();
             if (!broker.catalog().globalParameters().containsKey(Node.CLUSTER_NAME)) {
-                broker.administer(List.of(Node.nameCluster(self.name()))).join();
+                broker.commands().administer(List.of(Node.nameCluster(self.name()))).join();
             }
         } else {
             if (Holdings.of(self.id(), broker.catalog()).hasData()) {
@@ -249,7 +249,7 @@ final class ClusterMembership implements AutoCloseable {
 
     @SuppressWarnings("FutureReturnValueIgnored") // It is tried until it is done.
     private void release(Broker broker, CompletableFuture<?> released) {
-        broker.releaseEarlierIncarnations().whenComplete((unused, failure) -> {
+        broker.commands().releaseEarlierIncarnations().whenComplete((unused, failure) -> {
             if (failure == null) {
                 released.complete(null);
             } else if (!closed) {

@@ -652,7 +652,7 @@ public final class JumpMq implements AutoCloseable {
     /** Returns when the change is durable. */
     private void administer(Command command) {
         try {
-            running().node().broker().administer(List.of(command)).join();
+            running().node().broker().commands().administer(List.of(command)).join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof AmqpException refused) {
                 throw refused;

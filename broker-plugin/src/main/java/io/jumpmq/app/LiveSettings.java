@@ -57,9 +57,9 @@ final class LiveSettings {
         } else if (key.equals(Options.MEMORY_BYTES.key())) {
             node.memory().limit(Math.min(parsed(Options.MEMORY_BYTES, value), (long) (heap * MAX_HEAP_SHARE)));
         } else if (key.equals(Options.DISK_FREE.key())) {
-            node.broker().limitDisk(parsed(Options.DISK_FREE, value));
+            node.broker().store().limitDisk(parsed(Options.DISK_FREE, value));
         } else if (key.equals(Options.DISK_FREE_SHARE.key())) {
-            node.broker().limitDisk(ServerCommand.diskFree(parsed(Options.DISK_FREE_SHARE, value)));
+            node.broker().store().limitDisk(ServerCommand.diskFree(parsed(Options.DISK_FREE_SHARE, value)));
             changed.remove(Options.DISK_FREE.key());
         } else if (key.equals(Options.LOG_DEFAULT_LEVEL.key())) {
             String level = parsed(Options.LOG_DEFAULT_LEVEL, value);

@@ -203,7 +203,7 @@ final class RunningBroker implements AutoCloseable {
         MemoryBudget memory = new MemoryBudget(settings.messageMemoryBytes, settings.connectionMemoryBytes, () -> {
             Broker running = whole.get();
             if (running != null) {
-                running.pageOut();
+                running.queues().pageOut();
             }
         });
         ClusterMembership cluster;
@@ -223,14 +223,14 @@ final class RunningBroker implements AutoCloseable {
                 store == null ? MessageStore.VOLATILE : store.messages(),
                 cluster == null ? QueuePlacement.HERE : cluster.placement());
         whole.set(broker);
-        broker.suspendExpiry();
-        broker.setDefaultDeliveryLimit(settings.defaultDeliveryLimit);
+        broker.queues().suspendExpiry();
+        broker.queues().setDefaultDeliveryLimit(settings.defaultDeliveryLimit);
         if (!settings.writesBehind) {
-            broker.disableWriteBehind();
+            broker.queues().disableWriteBehind();
         }
         broker.traceIn(formats(settings).get(0));
-        broker.awaitAll(settings.cluster != null && settings.cluster.awaitsAll());
-        broker.spreadQueues(settings.cluster != null && settings.cluster.spreadsQueues());
+        broker.commands().awaitAll(settings.cluster != null && settings.cluster.awaitsAll());
+        broker.commands().spreadQueues(settings.cluster != null && settings.cluster.spreadsQueues());
         try {
             recover(settings, broker, store, report);
         } catch (IOException | RuntimeException | Error e) {
@@ -271,19 +271,18 @@ final class RunningBroker implements AutoCloseable {
     private static void recover(JumpMq.Builder settings, Broker broker, @Nullable DiskStore store, StartReport report)
             throws IOException {
         int changes = store == null ? 0 : store.recoveredChanges().size();
-        report.at(() -> "applies " + changes + " changes of the catalog, which make "
-                + broker.queueIds().size() + " queues so far");
+        report.at(() -> "loading the catalog: " + changes + " changes, " + broker.catalog().vhosts().stream().mapToInt(vhost -> vhost.queues().size()).sum() + " queues so far");
         List<Change> snapshot = new ArrayList<>();
         try {
-            onLoop(broker.catalogLoop(), () -> {
+            onLoop(broker.commands().loop(), () -> {
                 if (store != null) {
-                    broker.recover(store.recoveredChanges(), store.highestQueue());
+                    broker.commands().recover(store.recoveredChanges(), store.highestQueue());
                 }
                 boolean isToJoin = isToJoin(settings, broker.incarnation().node(), broker.catalog());
                 if (!isToJoin && broker.catalog().vhosts().isEmpty()) {
-                    broker.prepare(settings.firstCommands());
+                    broker.commands().prepare(settings.firstCommands());
                 }
-                snapshot.addAll(broker.snapshot());
+                snapshot.addAll(broker.commands().snapshot());
             });
         } catch (RecoveryException e) {
             throw Objects.requireNonNull(store, "nothing was recorded")
@@ -374,7 +373,7 @@ final class RunningBroker implements AutoCloseable {
             return;
         }
         try {
-            node.broker().releaseEarlierIncarnations().join();
+            node.broker().commands().releaseEarlierIncarnations().join();
         } catch (CompletionException e) {
             throw new IOException("the start cannot be recorded: " + e.getMessage(), e);
         }
@@ -405,7 +404,7 @@ final class RunningBroker implements AutoCloseable {
         }
         if (!settings.clusterName.isEmpty()) {
             node.broker()
-                    .administer(List.of(Node.nameCluster(settings.clusterName)))
+                    .commands().administer(List.of(Node.nameCluster(settings.clusterName)))
                     .join();
         }
         if (cluster != null && settings.cluster != null && settings.cluster.pausesInMinority()) {
@@ -415,7 +414,7 @@ final class RunningBroker implements AutoCloseable {
         for (Listener listener : wanted) {
             listeners.add(listener.at(server.listen(listener.address(), listener.tls())));
         }
-        node.broker().resumeExpiry();
+        node.broker().queues().resumeExpiry();
     }
 
     private void serveOrPause(boolean hasQuorum) {
@@ -430,14 +429,14 @@ final class RunningBroker implements AutoCloseable {
         @Override
         public void pause(String reason) {
             LOG.info("Clients are sent away: {}", reason);
-            node.broker().interruptClients(true);
+            node.broker().queues().interruptClients(true);
             server.pause(reason + ": try another one");
         }
 
         @Override
         public void resume() {
             LOG.info("This node serves clients");
-            node.broker().interruptClients(false);
+            node.broker().queues().interruptClients(false);
             server.resume();
         }
 
@@ -514,8 +513,8 @@ final class RunningBroker implements AutoCloseable {
     /** Says goodbye to all clients and stops. */
     @Override
     public void close() {
-        node.broker().suspendExpiry();
-        node.broker().interruptClients(true);
+        node.broker().queues().suspendExpiry();
+        node.broker().queues().interruptClients(true);
         stop("The connections", server::close);
         awaitDeferredSettlements();
         if (!loops.settle(STOP_HOPS, STOP_MILLIS)) {
@@ -540,7 +539,7 @@ final class RunningBroker implements AutoCloseable {
     /** Acknowledgements wait for the disk to flush earlier publishes. Without them, their messages would be delivered again. */
     private void awaitDeferredSettlements() {
         for (long waited = 0;
-                waited < STOP_MILLIS && node.broker().deferredSettlements().sum() > 0;
+                waited < STOP_MILLIS && node.broker().counters().deferredSettlements().sum() > 0;
                 waited++) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
@@ -557,7 +556,7 @@ final class RunningBroker implements AutoCloseable {
 
     /** Up to where the queues have delivered: the next start need not call everything redelivered then. */
     private Map<Long, Long> seen() {
-        Map<Long, CompletableFuture<Long>> answers = node.broker().noteSeen();
+        Map<Long, CompletableFuture<Long>> answers = node.broker().queues().noteSeen();
         try {
             CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
                     .get(STOP_MILLIS, TimeUnit.MILLISECONDS);

@@ -1,5 +1,7 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.AwaitArgument.Scope;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
@@ -23,10 +25,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The catalog at work: the loop that is its own, and what reaches it from others. What is wanted of it goes through its log,
- * which calls back to have it decided and applied.
+ * Runs the catalog on its own loop and takes commands from any other. Each command goes through the log, which calls back to
+ * have it decided and applied.
  */
-final class CatalogActor implements CatalogLog.Machine {
+public final class CatalogActor implements CatalogLog.Machine {
     /** How much of a command is told. */
     private static final int SHOWN = 500;
 
@@ -58,22 +60,23 @@ final class CatalogActor implements CatalogLog.Machine {
         log.attach(this);
     }
 
-    /** See {@link Broker#awaitAll}. */
-    void awaitAll(boolean all) {
+    /** Sets whether users' commands are answered only when all live nodes have applied them, unless {@code x-await} is given. */
+    public void awaitAll(boolean all) {
         awaitsAll = all;
     }
 
-    /** See {@link Broker#spreadQueues}. */
-    void spreadQueues(boolean spread) {
+    /** Sets whether new queues go to the node with the fewest, unless an argument or a policy places them. */
+    public void spreadQueues(boolean spread) {
         spreadsQueues = spread;
     }
 
-    /** See {@link CatalogLog#isCutOff}. */
-    boolean isCutOff() {
+    /** Whether this node is cut off from its cluster, so that bindings may exist which it does not know. Any thread. */
+    public boolean isCutOff() {
         return log.isCutOff();
     }
 
-    Loop loop() {
+    /** The loop that changes the catalog, and does nothing else. */
+    public Loop loop() {
         return loop;
     }
 
@@ -87,7 +90,7 @@ final class CatalogActor implements CatalogLog.Machine {
      *
      * @throws RecoveryException when a change makes no sense
      */
-    void recover(List<Change> changes, long highestQueue) {
+    public void recover(List<Change> changes, long highestQueue) {
         for (int i = 0; i < changes.size(); i++) {
             try {
                 catalog.apply(adopted(changes.get(i)));
@@ -119,7 +122,7 @@ final class CatalogActor implements CatalogLog.Machine {
      *
      * @throws AmqpException when one is refused
      */
-    void prepare(List<Command> commands) {
+    public void prepare(List<Command> commands) {
         commands.forEach(command -> catalog.decide(command).forEach(catalog::apply));
     }
 
@@ -149,16 +152,25 @@ final class CatalogActor implements CatalogLog.Machine {
 
     private record AnsweredSequence(Sequence sequence, List<CatalogLog.Outcome> outcomes) {}
 
-    /** See {@link Broker#submit}. */
-    void submit(Loop from, Command command, String user, boolean awaited, Receiver<CatalogLog.Outcome> answer) {
+    /**
+     * Decides and applies a command; {@code answer} is then received on {@code from}.
+     *
+     * @param user empty: the broker itself
+     * @param awaited whether the answer waits until durable changes are on disk
+     */
+    public void submit(Loop from, Command command, String user, boolean awaited, Receiver<CatalogLog.Outcome> answer) {
         from.send(
                 loop,
                 propose,
                 new Request(List.of(command), user, awaited, outcome -> loop.send(from, answer, outcome)));
     }
 
-    /** See {@link Broker#submitEach}. */
-    void submitEach(
+    /**
+     * As {@link #submit}, for commands in order, up to the first that fails: see {@link CatalogLog#proposeEach}.
+     *
+     * @param answer the outcomes of the first commands, at least one; the others were not run
+     */
+    public void submitEach(
             Loop from,
             List<Command> commands,
             String user,
@@ -170,8 +182,28 @@ final class CatalogActor implements CatalogLog.Machine {
                 new Sequence(commands, user, awaited, outcomes -> loop.send(from, answer, outcomes)));
     }
 
-    /** See {@link Broker#administer(List, String)}. */
-    CompletableFuture<List<Change>> administer(List<Command> commands, String user) {
+    /** Reports that this node has done its part in a queue's move. */
+    void stepMove(Loop from, QueueRecord queue, QueueMove.Step step, Receiver<CatalogLog.Outcome> answer) {
+        submit(from, new Command.StepMove(queue.vhost(), queue.name(), queue.site().id(), step, node), "", true, answer);
+    }
+
+    /** Deletes the transient queues and exchanges of this node's earlier incarnations; completes when that is durable. */
+    public CompletableFuture<List<Change>> releaseEarlierIncarnations() {
+        return administer(List.of(new Command.ReleaseNode(node)));
+    }
+
+    /** As {@link #administer(List, String)}, for the broker itself. */
+    public CompletableFuture<List<Change>> administer(List<Command> commands) {
+        return administer(commands, "");
+    }
+
+    /**
+     * Runs an operator's commands: all of them, or none. Any thread.
+     *
+     * @return completed when the changes are durable; exceptionally with a {@link RefusedCommandException} when a command is
+     *     refused, with an {@link AmqpException} when they cannot be recorded
+     */
+    public CompletableFuture<List<Change>> administer(List<Command> commands, String user) {
         CompletableFuture<List<Change>> done = new CompletableFuture<>();
         loop.submit(propose, new Request(commands, user, true, outcome -> {
             AmqpException failure = outcome.failure();
@@ -186,8 +218,8 @@ final class CatalogActor implements CatalogLog.Machine {
         return done;
     }
 
-    /** See {@link Broker#look}. */
-    <R> CompletableFuture<R> look(Function<Catalog, R> question) {
+    /** Reads what only the catalog's loop may see. Any thread. */
+    public <R> CompletableFuture<R> look(Function<Catalog, R> question) {
         CompletableFuture<R> done = new CompletableFuture<>();
         loop.submit(
                 (Function<Catalog, R> asked) -> {
@@ -201,7 +233,8 @@ final class CatalogActor implements CatalogLog.Machine {
         return done;
     }
 
-    <R> void look(Loop from, Function<Catalog, R> question, Receiver<R> answer) {
+    /** As {@link #look(Function)}, with the answer received on {@code from}. */
+    public <R> void look(Loop from, Function<Catalog, R> question, Receiver<R> answer) {
         from.send(loop, (Function<Catalog, R> asked) -> loop.send(from, answer, asked.apply(catalog)), question);
     }
 
@@ -280,9 +313,9 @@ final class CatalogActor implements CatalogLog.Machine {
             request.tell(new CatalogLog.Outcome.Failed(String.valueOf(e.getMessage())));
             String commands = shown(asked);
             if (applying) {
-                throw new IllegalStateException("The catalog is half changed, and not recorded so: " + commands, e);
+                throw new IllegalStateException("A catalog change was applied in part and not recorded: " + commands, e);
             }
-            loop.survived(new IllegalStateException("Nobody can decide " + commands, e));
+            loop.survived(new IllegalStateException("Failed to evaluate commands " + commands, e));
         }
     }
 

@@ -42,7 +42,7 @@ final class DeadLetterDeliveries {
     private static final long WINDOW_BYTES = 4 << 20;
     private static final long MAX_AHEAD_BYTES = 512 << 10;
 
-    private final Broker broker;
+    private final QueueContext context;
     private final Catalog catalog;
     private final MemoryBudget memory;
     private final QueueRecord source;
@@ -63,10 +63,10 @@ final class DeadLetterDeliveries {
 
     private boolean isAsking;
 
-    DeadLetterDeliveries(Broker broker, QueueRecord source, Loop home, Sender sender) {
-        this.broker = broker;
-        this.catalog = broker.catalog();
-        this.memory = broker.memory();
+    DeadLetterDeliveries(QueueContext context, QueueRecord source, Loop home, Sender sender) {
+        this.context = context;
+        this.catalog = context.commands().catalog();
+        this.memory = context.memory();
         this.source = source;
         this.home = home;
         this.sender = sender;
@@ -107,7 +107,7 @@ final class DeadLetterDeliveries {
         ExchangeRecord exchange = vhost == null ? null : vhost.exchange(exchangeName);
         return vhost == null || exchange == null
                 ? new QueuePort[0]
-                : new Publisher(broker, vhost, home).routeOrDrop(exchange, letter.message());
+                : new Publisher(catalog, context.counters().drops(), vhost, home).routeOrDrop(exchange, letter.message());
     }
 
     private static @Nullable DropReason failure(PublishOutcome worst) {
@@ -119,7 +119,7 @@ final class DeadLetterDeliveries {
     }
 
     private void sendTo(QueuePort target, Message message, Publication.Settlement settlement) {
-        if (broker.congestionAt(target) != null) {
+        if (context.backpressure().congestionAt(target) != null) {
             lastTarget = target;
             aheadBytes += message.footprint();
         } else if (aheadBytes == 0) {
@@ -146,7 +146,7 @@ final class DeadLetterDeliveries {
      */
     boolean areBehind(boolean isAwaited) {
         QueuePort target = lastTarget;
-        HomeCongestion there = target == null ? null : broker.congestionAt(target);
+        HomeCongestion there = target == null ? null : context.backpressure().congestionAt(target);
         if (target == null || there == null) {
             aheadBytes = 0;
         } else if (!there.alarm().isEmpty()) {

@@ -38,7 +38,7 @@ final class Departure {
 
     private static final int REST_BYTES = 1 << 20;
 
-    private final Broker broker;
+    private final QueueContext context;
     private final QueueRecord queue;
     private final long site;
     private final Loop home;
@@ -86,14 +86,14 @@ final class Departure {
      * @param goOn has {@link #goOn} called
      */
     Departure(
-            Broker broker,
+            QueueContext context,
             QueueRecord queue,
             long site,
             Loop home,
             MessageQueue core,
             QueuePort target,
             Runnable goOn) {
-        this.broker = broker;
+        this.context = context;
         this.queue = queue;
         this.site = site;
         this.home = home;
@@ -253,13 +253,13 @@ final class Departure {
 
     /** Of those who are connected; who is not has nothing on its way. */
     private boolean haveAllLeft(QueueMove move) {
-        return move.left().contains(broker.incarnation().node())
-                && move.left().containsAll(broker.placement().visitors());
+        return move.left().contains(context.incarnation().node())
+                && move.left().containsAll(context.queues().placement().visitors());
     }
 
     private void propose(Step step) {
         isProposing = true;
-        broker.step(home, queue, step, outcome -> {
+        context.commands().stepMove(home, queue, step, outcome -> {
             if (outcome.failure() == null) {
                 isProposing = false;
                 goOn.run();

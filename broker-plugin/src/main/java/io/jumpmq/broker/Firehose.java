@@ -94,12 +94,12 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
                         key.getBytes(UTF_8),
                         MessageProperties.ofHeaders(FieldTable.of(headers)),
                         about.payload());
-        Publisher publisher = new Publisher(broker, vhost, from);
+        Publisher publisher = new Publisher(broker.catalog(), broker.counters().drops(), vhost, from);
         for (QueuePort queue : publisher.routeOrDrop(exchange, copy)) {
-            if (broker.congestionAt(queue) == null) {
+            if (broker.backpressure().congestionAt(queue) == null) {
                 queue.publish(from, copy);
             } else {
-                broker.drops().count(DropReason.TRACE_OVERLOAD, queue, 1);
+                broker.counters().drops().count(DropReason.TRACE_OVERLOAD, queue, 1);
             }
         }
     }

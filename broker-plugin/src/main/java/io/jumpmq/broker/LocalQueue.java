@@ -69,7 +69,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     /** Each life of a member gives positions of its own, 2³⁰ for a second of it: a queue's new home drops a message whose position it has had. */
     private static final int POSITION_BITS_OF_LIFE = 30;
 
-    private final Broker broker;
+    private final QueueContext context;
     private final QueueRecord queue;
     private final long id;
     private final Loop home;
@@ -118,23 +118,23 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     private @Nullable Departure departure;
 
     /** @param id what the store knows its messages by */
-    LocalQueue(Broker broker, QueueRecord queue, long id, Loop home) {
-        this.broker = broker;
+    LocalQueue(QueueContext context, QueueRecord queue, long id, Loop home) {
+        this.context = context;
         this.queue = queue;
         this.id = id;
         this.home = home;
-        this.log = new WriteBehindLog(broker.store().open(id, home, this), broker.writeBehind(home));
+        this.log = new WriteBehindLog(context.store().open(id, home, this), context.queues().writeBehind(home));
         this.core = new MessageQueue(
-                queue.name(), queue.settings(), this, log, broker.catalogLoop().nowMillis()); // Whose turn it is.
-        this.deletion = new QueueDeletion(broker, queue, home, core);
-        this.deliveries = new DeadLetterDeliveries(broker, queue, home, this::onDeadLetterAnswered);
-        if (broker.isClustered()) {
-            core.publishFrom(broker.incarnation().number() << POSITION_BITS_OF_LIFE);
+                queue.name(), queue.settings(), this, log, context.commands().loop().nowMillis()); // Whose turn it is.
+        this.deletion = new QueueDeletion(context, queue, home, core);
+        this.deliveries = new DeadLetterDeliveries(context, queue, home, this::onDeadLetterAnswered);
+        if (context.queues().isClustered()) {
+            core.publishFrom(context.incarnation().number() << POSITION_BITS_OF_LIFE);
         }
         if (queue.settings().quorum()) {
-            broker.store().classify(id);
+            context.store().classify(id);
         }
-        Recovered recovered = broker.store().recovered(id);
+        Recovered recovered = context.store().recovered(id);
         if (recovered.last() >= 0 || core.nextDeadline() != NEVER) {
             home.submit(run, () -> core.recover(recovered)); // And sets the alarm, which nothing else may ever do.
         }
@@ -319,7 +319,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
         from.send(home, run, () -> {
             int purged = core.purge();
-            broker.drops().count(DropReason.PURGED, queue, purged);
+            context.counters().drops().count(DropReason.PURGED, queue, purged);
             home.send(from, answer, new QueueReply.Answered<>(purged));
         });
     }
@@ -362,7 +362,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     public void deleted(Loop from) {
         from.send(home, runNow, () -> {
             if (queue.isDeleted()) {
-                broker.drops()
+                context.counters().drops()
                         .count(
                                 DropReason.QUEUE_DELETED,
                                 queue,
@@ -384,7 +384,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     /** It has another home, or the move has come further. On the catalog's loop. */
     void depart(QueuePort target) {
-        broker.catalogLoop().send(home, run, () -> {
+        context.commands().loop().send(home, run, () -> {
             if (departure == null) {
                 for (QueueConsumer consumer : core.dismiss()) {
                     ((LocalConsumer) consumer.endpoint()).moved();
@@ -392,14 +392,14 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
                 consumers.clear();
                 gets.forEach(this::answerEmpty);
                 gets.clear();
-                departure = new Departure(broker, queue, id, home, core, target, () -> onRun(() -> {}));
+                departure = new Departure(context, queue, id, home, core, target, () -> onRun(() -> {}));
             }
         });
     }
 
     /** It is at home here, whatever was to become of it. On the catalog's loop. */
     void stay() {
-        broker.catalogLoop().send(home, run, () -> {
+        context.commands().loop().send(home, run, () -> {
             if (departure != null) {
                 departure = null;
                 core.stay(home.nowMillis());
@@ -451,7 +451,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     private void onLoaded(Loaded loaded) {
         if (!loaded.stops()) {
-            broker.drops().count(DropReason.DAMAGED, queue, loaded.unreadable().size());
+            context.counters().drops().count(DropReason.DAMAGED, queue, loaded.unreadable().size());
         }
         core.loaded(loaded, home.nowMillis());
         answerGets();
@@ -472,12 +472,12 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
                 core.deadLetterFailed(entry, home.nowMillis());
                 return;
             } else if (failure != null) {
-                broker.drops().count(failure, queue, 1);
+                context.counters().drops().count(failure, queue, 1);
             }
             deliveries.forget(entry);
             core.deadLettered(entry);
             if (atLeastOnce) {
-                broker.deaths(home).confirmed();
+                context.counters().deaths(home).confirmed();
             }
         });
     }
@@ -498,7 +498,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         home.submit(runNow, () -> {
             log.stop();
             long messages = (long) core.ready() + core.unacknowledged() + core.dead();
-            broker.drops()
+            context.counters().drops()
                     .count(DropReason.SHUTDOWN, queue, messages - (queue.isRecoverable() ? core.persistent() : 0));
             seen.complete(core.noteSeen());
         });
@@ -512,7 +512,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         } else if (deletion.isProposed()) {
             deletion.hold(() -> onPublish(message), message.footprint());
         } else {
-            broker.drops().count(queue.isDeleted() ? DropReason.QUEUE_DELETED : DropReason.UNREACHABLE, queue, 1);
+            context.counters().drops().count(queue.isDeleted() ? DropReason.QUEUE_DELETED : DropReason.UNREACHABLE, queue, 1);
         }
     }
 
@@ -605,7 +605,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
             }
             sampledDeliveries = deliveries;
             sampledMillis = now;
-            throttleBytes = broker.memory().throttleBytes();
+            throttleBytes = context.memory().throttleBytes();
         }
         boolean nowThrottled = (now < fastUntilMillis || departure != null)
                 && (long) core.ready() * Message.OVERHEAD_BYTES + core.readyBytes() > throttleBytes;
@@ -616,8 +616,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     private void tellMemory() {
         boolean isMore =
-                core.takeMayPageOut() && broker.memory().isSpent(); // Who spent it has asked for what there was then.
-        long keep = isMore ? 0 : broker.memory().keepBytes();
+                core.takeMayPageOut() && context.memory().isSpent(); // Who spent it has asked for what there was then.
+        long keep = isMore ? 0 : context.memory().keepBytes();
         if (isMore || core.heldBytes() > keep) {
             core.pageOut(keep);
         }
@@ -628,7 +628,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         long change = held - toldBytes;
         if (change >= MEMORY_STEP_BYTES || change <= -MEMORY_STEP_BYTES || (held == 0 && change != 0)) {
             toldBytes = held;
-            broker.memory().add(change);
+            context.memory().add(change);
         }
     }
 
@@ -643,7 +643,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public boolean mayLoad() {
-        MemoryBudget memory = broker.memory();
+        MemoryBudget memory = context.memory();
         return orLoadLater(core.unacknowledged() == 0 ? !memory.isExhausted() : !memory.isOverdrawn());
     }
 
@@ -654,7 +654,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public long keepBytes() {
-        return broker.memory().keepBytes();
+        return context.memory().keepBytes();
     }
 
     private boolean orLoadLater(boolean may) {
@@ -674,13 +674,13 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public int defaultDeliveryLimit() {
-        return broker.defaultDeliveryLimit();
+        return context.queues().defaultDeliveryLimit();
     }
 
     @Override
     public void died(DeathReason reason) {
         Strategy strategy = core.settings().deadLettersAtLeastOnce() ? Strategy.AT_LEAST_ONCE : Strategy.AT_MOST_ONCE;
-        broker.deaths(home)
+        context.counters().deaths(home)
                 .died(
                         core.settings().quorum(),
                         core.settings().deadLetterExchange() == null ? Strategy.DISABLED : strategy,
@@ -689,7 +689,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public void dropped(DeathReason reason) {
-        broker.drops().count(reason.dropReason(), queue, 1);
+        context.counters().drops().count(reason.dropReason(), queue, 1);
     }
 
     @Override

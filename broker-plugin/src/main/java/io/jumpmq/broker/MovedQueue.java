@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class MovedQueue implements QueuePort {
     private static final long ASK_AGAIN_MILLIS = 1_000;
 
-    private final Broker broker;
+    private final QueueContext context;
     private final QueueRecord queue;
 
     /** By the ids of its sites. For the catalog's loop. */
@@ -58,14 +58,14 @@ final class MovedQueue implements QueuePort {
     }
 
     /** One that has been where it was declared. */
-    MovedQueue(Broker broker, QueueRecord queue, QueuePort declared) {
-        this.broker = broker;
+    MovedQueue(QueueContext context, QueueRecord queue, QueuePort declared) {
+        this.context = context;
         this.queue = queue;
         this.ports = Map.of(queue.id(), declared);
         this.places = new Places(declared, null, false);
-        this.waiting = broker.loops().stream()
+        this.waiting = context.loops().stream()
                 .map(loop -> new WaitingPublishes(
-                        loop, this::target, () -> broker.drops().count(DropReason.UNREACHABLE, queue, 1)))
+                        loop, this::target, () -> context.counters().drops().count(DropReason.UNREACHABLE, queue, 1)))
                 .toList();
     }
 
@@ -86,7 +86,7 @@ final class MovedQueue implements QueuePort {
         places = new Places(home, rest, move != null && move.isLastStep());
         before.forEach((site, port) -> {
             if (!now.containsKey(site)) {
-                broker.close(site, port);
+                context.queues().close(site, port);
             }
         });
         if (home instanceof LocalQueue local) {
@@ -103,7 +103,7 @@ final class MovedQueue implements QueuePort {
 
     private QueuePort enter(QueueSite site, Map<Long, QueuePort> now) {
         QueuePort known = ports.get(site.id());
-        QueuePort port = known == null ? broker.open(queue, site) : known;
+        QueuePort port = known == null ? context.queues().open(queue, site) : known;
         now.put(site.id(), port);
         return port;
     }
@@ -112,8 +112,8 @@ final class MovedQueue implements QueuePort {
 
     /** What a loop has published is there when the queue answers it, or lost with its way there. */
     private void leave(QueuePort rest, long home) {
-        AtomicInteger left = new AtomicInteger(broker.loops().size());
-        for (Loop loop : broker.loops()) {
+        AtomicInteger left = new AtomicInteger(context.loops().size());
+        for (Loop loop : context.loops()) {
             loop.submit(
                     (QueuePort port) -> port.stat(loop, stat -> {
                         if (left.decrementAndGet() == 0) {
@@ -129,8 +129,8 @@ final class MovedQueue implements QueuePort {
         if (move != null
                 && move.isLastStep()
                 && queue.site().id() == home
-                && !move.left().contains(broker.incarnation().node())) {
-            broker.step(loop, queue, Step.LEAVE, outcome -> {
+                && !move.left().contains(context.incarnation().node())) {
+            context.commands().stepMove(loop, queue, Step.LEAVE, outcome -> {
                 if (outcome.failure() != null) {
                     loop.schedule(() -> sayLeft(loop, home), ASK_AGAIN_MILLIS);
                 }
@@ -327,7 +327,7 @@ final class MovedQueue implements QueuePort {
 
     @Override
     public void deleted(Loop from) {
-        ports.forEach(broker::close);
+        ports.forEach(context.queues()::close);
         ports = Map.of();
         places = new Places(home(), null, false);
         waiting.forEach(WaitingPublishes::submitGoOn);

@@ -43,7 +43,7 @@ public final class OperatorChannel {
     public OperatorChannel(Broker broker) {
         this.broker = broker;
         this.home = broker.loops().get(0);
-        this.counters = ChannelCounters.ofChannel(broker.counters(home));
+        this.counters = ChannelCounters.ofChannel(broker.counters().channels(home));
     }
 
     /**
@@ -61,7 +61,7 @@ public final class OperatorChannel {
     public CompletableFuture<Boolean> publish(
             VirtualHost vhost, ExchangeRecord exchange, Message message, String user) {
         return publish(
-                vhost, exchange, message, user, queues -> broker.congestion().alarmFor(queues));
+                vhost, exchange, message, user, queues -> broker.backpressure().congestion().alarmFor(queues));
     }
 
     /** As {@link #publish}, for a health check that fetches its message again at once: an alarm does not stop it. */
@@ -108,7 +108,7 @@ public final class OperatorChannel {
     }
 
     private Publisher publisher(VirtualHost vhost) {
-        return new Publisher(broker, vhost, home);
+        return new Publisher(broker.catalog(), broker.counters().drops(), vhost, home);
     }
 
     /** Publishes a message; false: there is no queue for it, and nothing will be settled. */

@@ -41,14 +41,24 @@ public final class Publisher {
     private QueuePort[] lastQueues = {};
 
     /** One that publishes from a loop. */
+    public Publisher(Catalog catalog, DropCounters drops, VirtualHost vhost, Loop loop) {
+        this(catalog, drops, vhost, loop, () -> null);
+    }
+
+    /** With a broker's catalog and counters. */
     public Publisher(Broker broker, VirtualHost vhost, Loop loop) {
         this(broker, vhost, loop, () -> null);
     }
 
-    /** One whose messages are followed. */
+    /** With a broker's catalog and counters. */
     public Publisher(Broker broker, VirtualHost vhost, Loop loop, Watcher watcher) {
-        this.catalog = broker.catalog();
-        this.drops = broker.drops();
+        this(broker.catalog(), broker.counters().drops(), vhost, loop, watcher);
+    }
+
+    /** One whose messages are followed. */
+    public Publisher(Catalog catalog, DropCounters drops, VirtualHost vhost, Loop loop, Watcher watcher) {
+        this.catalog = catalog;
+        this.drops = drops;
         this.watcher = watcher;
         this.vhost = vhost;
         this.loop = loop;

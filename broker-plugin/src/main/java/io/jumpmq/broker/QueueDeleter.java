@@ -44,7 +44,7 @@ public final class QueueDeleter {
             }
             // Repeating the command changes nothing; its answer comes when this node has applied the first one.
             Command again = new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
-            broker.submit(
+            broker.commands().submit(
                     from,
                     again,
                     request.user(),

@@ -42,7 +42,7 @@ final class QueueDeletion {
 
     private record Waiting(Runnable work, int bytes) {}
 
-    private final Broker broker;
+    private final QueueContext context;
     private final QueueRecord queue;
     private final Loop home;
     private final MessageQueue core;
@@ -53,8 +53,8 @@ final class QueueDeletion {
     /** Counts the times that the queue fell out of use, so that a timer can recognise that it is outdated. */
     private int disuses;
 
-    QueueDeletion(Broker broker, QueueRecord queue, Loop home, MessageQueue core) {
-        this.broker = broker;
+    QueueDeletion(QueueContext context, QueueRecord queue, Loop home, MessageQueue core) {
+        this.context = context;
         this.queue = queue;
         this.home = home;
         this.core = core;
@@ -73,7 +73,7 @@ final class QueueDeletion {
     /** Runs work after the catalog's answer. Until then, its bytes count against the memory watermark. */
     void hold(Runnable work, int bytes) {
         waiting.add(new Waiting(work, bytes));
-        broker.memory().add(bytes);
+        context.memory().add(bytes);
     }
 
     /** Deletes the open queue if the request's conditions hold. */
@@ -112,7 +112,7 @@ final class QueueDeletion {
     }
 
     private void deleteUnused(UnusedReason reason, Runnable then) {
-        if (!isOpen() || (reason == UnusedReason.EXPIRED && broker.isExpirySuspended())) {
+        if (!isOpen() || (reason == UnusedReason.EXPIRED && context.queues().isExpirySuspended())) {
             then.run();
             return;
         }
@@ -158,7 +158,7 @@ final class QueueDeletion {
     }
 
     private void submit(String user, Receiver<Outcome> then) {
-        broker.submit(
+        context.commands().submit(
                 home, new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id()), user, !user.isEmpty(), then);
     }
 
@@ -184,7 +184,7 @@ final class QueueDeletion {
     private void resume() {
         while (!isProposed() && !waiting.isEmpty()) {
             Waiting next = waiting.remove();
-            broker.memory().add(-next.bytes);
+            context.memory().add(-next.bytes);
             next.work.run();
         }
     }

@@ -88,7 +88,7 @@ class CostPerMessageTest {
                     .toArray();
             long sleeps = 0;
             long written = 0;
-            SocketCounters sockets = broker.socketCounters(broker.loops().get(0));
+            SocketCounters sockets = broker.counters().sockets(broker.loops().get(0));
             long calls = sockets.reads() + sockets.writes(); // Linux counts neither recv nor send.
             try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
                 for (Path task : tasks) {

@@ -120,7 +120,7 @@ class DefectTest {
                 .singleElement()
                 .extracting(Throwable::getMessage)
                 .asString()
-                .startsWith("The catalog is half changed, and not recorded so: [Bind[vhost=/, source=defective, ");
+                .startsWith("A catalog change was applied in part and not recorded: [Bind[vhost=/, source=defective, ");
         try (JumpMq broker = start()) {
             Channel channel = connect(broker).createChannel();
             assertThat(channel.basicGet("q", true).getBody()).asString(UTF_8).isEqualTo("kept");

@@ -85,7 +85,7 @@ public final class BindingResources {
 
     /** All that fit, those among them that every queue has to the default exchange. */
     private List<Change.BindingAdded> bindings(List<VirtualHost> vhosts, Predicate<Change.BindingAdded> which) {
-        return Call.await(node.broker().look(catalog -> {
+        return Call.await(node.broker().commands().look(catalog -> {
             List<Change.BindingAdded> all = new ArrayList<>();
             for (VirtualHost vhost : vhosts) {
                 for (QueueRecord queue : vhost.queues()) {

@@ -117,13 +117,13 @@ public final class HealthResources {
     }
 
     private List<Map<String, String>> ofThisNode() {
-        return describe(node.name(), node.broker().alarms());
+        return describe(node.name(), node.broker().backpressure().alarms());
     }
 
     /** As far as this one has heard: a probe does not wait for others. */
     private List<Map<String, String>> ofAllNodes() {
         List<Map<String, String>> all = new ArrayList<>(ofThisNode());
-        Map<NodeId, Load> others = node.broker().others();
+        Map<NodeId, Load> others = node.broker().clusterLoad().others();
         for (MemberState member : node.cluster().members()) {
             Load load = others.getOrDefault(member.member().id(), Load.NONE);
             all.addAll(describe(member.member().name(), load.alarms()));
@@ -148,7 +148,7 @@ public final class HealthResources {
 
     /** RabbitMQ has no such check: it does not know. */
     private Answer damagedMessages() {
-        List<DamagedMessage> damaged = node.broker().damagedMessages();
+        List<DamagedMessage> damaged = node.broker().store().damaged();
         if (damaged.isEmpty()) {
             return Answer.of(ok());
         }
@@ -159,7 +159,7 @@ public final class HealthResources {
         Map<String, Object> map = failed(
                 "Messages cannot be read any more and are not delivered; their bytes are kept until their queue is"
                         + " purged or deleted");
-        map.put("count", node.broker().storeFigures().damagedMessages());
+        map.put("count", node.broker().store().figures().damagedMessages());
         map.put(
                 "messages",
                 damaged.stream()

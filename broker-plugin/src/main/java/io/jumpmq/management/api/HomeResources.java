@@ -77,7 +77,7 @@ public final class HomeResources {
     /** What of a queue is not at home yet; null: all is. */
     static @Nullable Map<String, @Nullable Object> move(Node node, QueueRecord queue) {
         QueueMove move = queue.move();
-        QueueFigures rest = node.broker().rest(queue);
+        QueueFigures rest = node.broker().queues().rest(queue);
         if (move == null || rest == null) {
             return null;
         }

@@ -43,7 +43,7 @@ public final class NodeResources {
 
     private List<Map<String, Object>> alarms() {
         List<Map<String, Object>> all = new ArrayList<>();
-        for (Congestion alarm : node.broker().alarms()) {
+        for (Congestion alarm : node.broker().backpressure().alarms()) {
             Map<String, Object> map = new LinkedHashMap<>();
             map.put("node", node.name());
             map.put("resource", resource(alarm));
@@ -68,7 +68,7 @@ public final class NodeResources {
     public static long limit(Node node, Congestion alarm) {
         return alarm == Congestion.MEMORY
                 ? node.memory().limitBytes()
-                : node.broker().diskLimitBytes();
+                : node.broker().store().diskLimitBytes();
     }
 
     private List<Map<String, Object>> settings() {

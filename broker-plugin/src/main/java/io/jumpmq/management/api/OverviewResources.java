@@ -165,7 +165,7 @@ public final class OverviewResources {
     private Map<String, Long> drops() {
         Map<String, Long> totals = new LinkedHashMap<>();
         for (DropReason reason : DropReason.values()) {
-            totals.put(reason.label(), node.broker().drops().total(reason));
+            totals.put(reason.label(), node.broker().counters().drops().total(reason));
         }
         return totals;
     }
@@ -283,14 +283,14 @@ public final class OverviewResources {
         map.put("mem_calculation_strategy", MEMORY_STRATEGY);
         map.put("mem_limit", node.memory().limitBytes());
         map.put("mem_alarm", node.memory().isSpent());
-        map.put("disk_free_limit", node.broker().diskLimitBytes());
-        map.put("disk_free_alarm", node.broker().alarms().contains(Congestion.DISK));
+        map.put("disk_free_limit", node.broker().store().diskLimitBytes());
+        map.put("disk_free_alarm", node.broker().backpressure().alarms().contains(Congestion.DISK));
         map.put("fd_total", maxFiles);
         map.put("sockets_total", maxFiles);
         map.put("proc_total", 1 << 20);
         map.putAll(statistics.describeChurn());
         if (node.dataDirectory() != null) {
-            map.put("store", NodeStats.store(node.broker().storeFigures()));
+            map.put("store", NodeStats.store(node.broker().store().figures()));
         }
         map.put("exchange_types", exchangeTypes());
         map.put(
@@ -348,7 +348,7 @@ public final class OverviewResources {
     }
 
     private List<Map<String, Object>> loginAttempts() {
-        NodeCounters events = node.broker().events();
+        NodeCounters events = node.broker().counters().events();
         return List.of(
                 attempts(
                         "http",

@@ -46,7 +46,7 @@ public final class QueueDocuments {
     List<Map<String, @Nullable Object>> of(Call call, List<QueueRecord> queues) {
         Map<NodeId, Call> questions = new HashMap<>();
         queues.stream()
-                .filter(queue -> !node.broker().runs(queue))
+                .filter(queue -> !node.broker().queues().runs(queue))
                 .collect(Collectors.groupingBy(
                         queue -> queue.home().node(), Collectors.mapping(QueueDocuments::name, Collectors.toList())))
                 .forEach((home, names) -> questions.put(home, call.with(Json.write(Map.of(DOCUMENTS, names)))));
@@ -89,7 +89,7 @@ public final class QueueDocuments {
         for (JsonNode name : call.json().node().path(DOCUMENTS)) {
             VirtualHost vhost = node.broker().catalog().vhost(name.path(0).asText());
             QueueRecord queue = vhost == null ? null : vhost.queue(name.path(1).asText());
-            if (queue != null && node.broker().runs(queue)) {
+            if (queue != null && node.broker().queues().runs(queue)) {
                 queues.add(queue);
             }
         }
@@ -127,7 +127,7 @@ public final class QueueDocuments {
             map.put("online", stat == null ? List.of() : List.of(home));
         }
         map.put("state", stat == null ? "down" : figures.stopped() ? "stopped" : "running");
-        map.put("damaged_messages", node.broker().damagedMessages(queue.site().id()));
+        map.put("damaged_messages", node.broker().store().damaged(queue.site().id()));
         Map<String, @Nullable Object> move = HomeResources.move(node, queue);
         if (move != null) {
             map.put("move", move);

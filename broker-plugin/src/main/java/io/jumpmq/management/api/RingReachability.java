@@ -109,7 +109,7 @@ public final class RingReachability {
         }
         Map<String, List<Change.BindingAdded>> bySource = bindings.computeIfAbsent(
                 vhost.name(),
-                unused -> Call.await(node.broker().look(catalog -> catalog.bindings(vhost))).stream()
+                unused -> Call.await(node.broker().commands().look(catalog -> catalog.bindings(vhost))).stream()
                         .collect(groupingBy(Change.BindingAdded::source)));
         Set<QueueRecord> queues = new HashSet<>();
         Set<String> visited = new HashSet<>(Set.of(exchange.name()));

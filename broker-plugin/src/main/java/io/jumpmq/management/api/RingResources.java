@@ -103,7 +103,7 @@ public final class RingResources {
 
     /** What the ring is on this node, and up to where of the cluster's log that is so. */
     private Answer view(Call call) {
-        return Answer.of(Call.await(node.broker().look(unused -> {
+        return Answer.of(Call.await(node.broker().commands().look(unused -> {
             Map<String, @Nullable Object> map = RingDocuments.head(router(call).state());
             map.put("applied_index", node.cluster().appliedIndex());
             return map;

@@ -39,7 +39,7 @@ final class DefinitionExport {
 
     /** Of everything. */
     Map<String, @Nullable Object> all() {
-        return Call.await(node.broker().look(catalog -> {
+        return Call.await(node.broker().commands().look(catalog -> {
             Map<String, @Nullable Object> all = versions();
             List<Map<String, @Nullable Object>> users = new ArrayList<>();
             List<Map<String, @Nullable Object>> permissions = new ArrayList<>();
@@ -64,7 +64,7 @@ final class DefinitionExport {
 
     /** Of one virtual host. */
     Map<String, @Nullable Object> of(VirtualHost vhost) {
-        return Call.await(node.broker().look(catalog -> {
+        return Call.await(node.broker().commands().look(catalog -> {
             Map<String, @Nullable Object> all = versions();
             describe(all, catalog, List.of(vhost));
             return all;

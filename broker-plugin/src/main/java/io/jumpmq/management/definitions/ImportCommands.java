@@ -29,7 +29,7 @@ final class ImportCommands {
             return;
         }
         try {
-            broker.administer(commands).join();
+            broker.commands().administer(commands).join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof RefusedCommandException refused) {
                 throw HttpError.badRequest(

@@ -231,7 +231,7 @@ public record Call(
      * @throws HttpError 202 when some of these take long
      */
     public List<Change> carryOut(Command... commands) {
-        List<Change> changes = await(broker.administer(List.of(commands), user.name()));
+        List<Change> changes = await(broker.commands().administer(List.of(commands), user.name()));
         awaitAllIfAsked();
         return changes;
     }

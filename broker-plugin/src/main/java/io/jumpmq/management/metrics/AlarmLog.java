@@ -39,13 +39,13 @@ public final class AlarmLog implements AutoCloseable {
     public AlarmLog(Node node) {
         this.node = node;
         this.drops = new DropLog(
-                node.broker().drops(), (level, line) -> DROPS.atLevel(level).log(line));
+                node.broker().counters().drops(), (level, line) -> DROPS.atLevel(level).log(line));
         timer.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private synchronized void look() {
         drops.report(node.clock().nowMillis());
-        Set<Congestion> alarms = node.broker().alarms();
+        Set<Congestion> alarms = node.broker().backpressure().alarms();
         tell(alarms, Congestion.MEMORY, "are taken by messages", "vm_memory_high_watermark");
         tell(alarms, Congestion.DISK, "are free at " + node.dataDirectory(), "disk_free_limit");
     }

@@ -48,7 +48,7 @@ final class ClusterMetrics {
                 addLink(
                         families,
                         member.member().name(),
-                        broker.link(member.member().id()));
+                        broker.queues().placement().link(member.member().id()));
             }
         }
     }

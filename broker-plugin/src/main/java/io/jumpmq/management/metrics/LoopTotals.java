@@ -20,7 +20,7 @@ final class LoopTotals {
     long channels(ToLongFunction<ChannelCounters> of) {
         long sum = 0;
         for (Loop loop : broker.loops()) {
-            sum += of.applyAsLong(broker.counters(loop));
+            sum += of.applyAsLong(broker.counters().channels(loop));
         }
         return sum;
     }
@@ -34,7 +34,7 @@ final class LoopTotals {
     long sockets(ToLongFunction<SocketCounters> of) {
         long sum = 0;
         for (Loop loop : broker.loops()) {
-            sum += of.applyAsLong(broker.socketCounters(loop));
+            sum += of.applyAsLong(broker.counters().sockets(loop));
         }
         return sum;
     }
@@ -43,7 +43,7 @@ final class LoopTotals {
     long deaths(ToLongFunction<DeathCounters> of) {
         long sum = 0;
         for (Loop loop : broker.loops()) {
-            sum += of.applyAsLong(broker.deaths(loop));
+            sum += of.applyAsLong(broker.counters().deaths(loop));
         }
         return sum;
     }

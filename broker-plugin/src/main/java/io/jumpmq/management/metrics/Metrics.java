@@ -38,7 +38,7 @@ final class Metrics {
         this.rings = new RingMetrics(node);
         this.store = new StoreMetrics(node.broker());
         this.cluster = new ClusterMetrics(node);
-        this.drops = node.broker().drops();
+        this.drops = node.broker().counters().drops();
         this.stores = node.dataDirectory() != null;
     }
 

@@ -78,9 +78,9 @@ final class NodeMetrics {
         families.gauge(
                 "disk_space_available_limit_bytes",
                 "Publishers wait when less is free",
-                node.broker().diskLimitBytes());
+                node.broker().store().diskLimitBytes());
         families.gauge("erlang_uptime_seconds", "Since the node started", node.uptimeMillis() / 1000.0);
-        Congestion congestion = node.broker().congestion();
+        Congestion congestion = node.broker().backpressure().congestion();
         families.gauge(
                 "alarms_memory_used_watermark",
                 "1 while messages take more memory than they may",
@@ -94,7 +94,7 @@ final class NodeMetrics {
 
     private void churn(MetricFamilies families) {
         Broker broker = node.broker();
-        NodeCounters events = broker.events();
+        NodeCounters events = broker.counters().events();
         families.counter("connections_opened", "Connections opened", events.of(NodeCounters.Event.CONNECTION_OPENED));
         families.counter("connections_closed", "Connections closed", events.of(NodeCounters.Event.CONNECTION_CLOSED));
         families.counter("channels_opened", "Channels opened", sums.channels(ChannelCounters::channelsOpened));
@@ -107,7 +107,7 @@ final class NodeMetrics {
     }
 
     private void logins(MetricFamilies families, String protocol, NodeCounters.Event all, NodeCounters.Event refused) {
-        NodeCounters events = node.broker().events();
+        NodeCounters events = node.broker().counters().events();
         families.counter("auth_attempts", "Logins tried", events.of(all), "protocol", protocol);
         families.counter(
                 "auth_attempts_succeeded",
@@ -123,7 +123,7 @@ final class NodeMetrics {
         families.counter(
                 "consumers_timed_out",
                 "Times that a delivery was not acknowledged in time",
-                node.broker().events().of(NodeCounters.Event.CONSUMER_TIMED_OUT));
+                node.broker().counters().events().of(NodeCounters.Event.CONSUMER_TIMED_OUT));
         for (Loop loop : node.broker().loops()) {
             String[] labels = {"loop", Integer.toString(loop.index())};
             families.gauge("loop_waiting_messages", "Messages between loops that wait", loop.backlog(), labels);

@@ -20,7 +20,7 @@ final class StoreMetrics {
 
     /** What RabbitMQ tells of its files, as far as it has a meaning here. */
     void addTo(MetricFamilies families) {
-        StoreFigures store = broker.storeFigures();
+        StoreFigures store = broker.store().figures();
         operations(
                 families, "read", "Reads from the store's files", store.disk().reads());
         operations(
@@ -46,7 +46,7 @@ final class StoreMetrics {
 
     /** Our own, about what is stored. */
     void addOwnTo(MetricFamilies families) {
-        StoreFigures store = broker.storeFigures();
+        StoreFigures store = broker.store().figures();
         families.gauge("store_segments", "Files of messages", store.segments());
         families.gauge("store_disk_bytes", "Size of these files", store.diskBytes());
         families.gauge("store_live_bytes", "Taken by messages that are still there", store.liveBytes());

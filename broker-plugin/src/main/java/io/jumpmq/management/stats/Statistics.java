@@ -145,7 +145,7 @@ public final class Statistics {
         sample.add(Of.NODE, all);
         sample.addLevels(Of.DEPTHS, depth);
         sample.add(Of.CHURN, churn());
-        StoreFigures store = broker.storeFigures();
+        StoreFigures store = broker.store().figures();
         sample.add(Of.DISK, disk(store));
         sample.add(Of.COUNTS, NodeStats.counts(store));
         long[] level = NodeStats.levels(node);
@@ -200,7 +200,7 @@ public final class Statistics {
     private long[] messages() {
         long[] all = new long[MESSAGES.size()];
         for (Loop loop : node.broker().loops()) {
-            add(all, of(node.broker().counters(loop)));
+            add(all, of(node.broker().counters().channels(loop)));
         }
         return all;
     }
@@ -251,10 +251,10 @@ public final class Statistics {
         long closed = 0;
         long opened = 0;
         for (Loop loop : node.broker().loops()) {
-            closed += node.broker().counters(loop).channelsClosed();
-            opened += node.broker().counters(loop).channelsOpened();
+            closed += node.broker().counters().channels(loop).channelsClosed();
+            opened += node.broker().counters().channels(loop).channelsOpened();
         }
-        NodeCounters events = node.broker().events();
+        NodeCounters events = node.broker().counters().events();
         return new long[] {
             closed,
             opened,
@@ -288,14 +288,14 @@ public final class Statistics {
         Map<String, @Nullable Object> stats = new LinkedHashMap<>();
         rates.describe(stats, Of.NODE, MESSAGES, messages());
         messages.describe(stats, MESSAGES, call.query("msg_rates_age"), call.query("msg_rates_incr"));
-        rates.describe(stats, Of.DISK, DISK, disk(node.broker().storeFigures()));
+        rates.describe(stats, Of.DISK, DISK, disk(node.broker().store().figures()));
         disk.describe(stats, DISK, call.query("msg_rates_age"), call.query("msg_rates_incr"));
         return stats;
     }
 
     /** What the node takes of its machine, and has done with its disk. */
     public void describeFigures(Map<String, @Nullable Object> document, Call call) {
-        StoreFigures store = node.broker().storeFigures();
+        StoreFigures store = node.broker().store().figures();
         rates.describe(document, Of.LEVELS, NodeStats.LEVELS, NodeStats.levels(node));
         rates.describe(document, Of.COUNTS, NodeStats.COUNTS, NodeStats.counts(store));
         String age = call.query("node_stats_age");

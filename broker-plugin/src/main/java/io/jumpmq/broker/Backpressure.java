@@ -1,0 +1,81 @@
+package io.jumpmq.broker;
+
+import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.flow.Throttle;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.HomeCongestion;
+import io.jumpmq.broker.queue.QueuePort;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Decides whether publishers must wait: for memory, for the store, or for overloaded loops. Any thread. */
+public final class Backpressure {
+    /** Messages in flight to one loop above which publishers wait. */
+    private static final int MAX_WAITING = 100_000;
+
+    /** The limit on their bytes is half of the connections' memory, where they come from, but at least this. */
+    private static final long MIN_WAITING_BYTES = 4 << 20;
+
+    private final List<Loop> loops;
+    private final MemoryBudget memory;
+    private final MessageStore store;
+    private final long maxWaitingBytes;
+    private final List<Throttle> throttles;
+
+    Backpressure(List<Loop> loops, MemoryBudget memory, MessageStore store) {
+        this.loops = loops;
+        this.memory = memory;
+        this.store = store;
+        this.maxWaitingBytes = Math.max(MIN_WAITING_BYTES, memory.connections().limitBytes() / 2);
+        this.throttles = loops.stream().map(loop -> new Throttle()).toList();
+    }
+
+    /** What the publishers of a loop share while their queues are throttled. */
+    public Throttle throttle(Loop loop) {
+        return throttles.get(loop.index());
+    }
+
+    /** Why publishers must wait, if they must. */
+    public Congestion congestion() {
+        if (memory.isSpent()) {
+            return Congestion.MEMORY;
+        }
+        Congestion stores = store.congestion();
+        if (stores != Congestion.NONE) {
+            return stores;
+        }
+        for (Loop loop : loops) {
+            if (loop.backlog() > MAX_WAITING || loop.backlogBytes() > maxWaitingBytes) {
+                return Congestion.BUSY;
+            }
+        }
+        return Congestion.NONE;
+    }
+
+    /** Why a queue's node, this one or another, can take no more; null: it can. */
+    @Nullable HomeCongestion congestionAt(QueuePort queue) {
+        if (!queue.isHere()) {
+            return queue.congestion();
+        }
+        Congestion here = congestion();
+        if (here.isAlarm()) {
+            return new HomeCongestion(here.reason());
+        }
+        return here == Congestion.BUSY ? HomeCongestion.BUSY : null;
+    }
+
+    /** The resource alarms in effect on this node. */
+    public Set<Congestion> alarms() {
+        Set<Congestion> alarms = EnumSet.noneOf(Congestion.class);
+        if (memory.isSpent()) {
+            alarms.add(Congestion.MEMORY);
+        }
+        if (store.congestion().isAlarm()) {
+            alarms.add(Congestion.DISK);
+        }
+        return alarms;
+    }
+}

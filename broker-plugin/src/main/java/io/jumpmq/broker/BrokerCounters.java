@@ -1,0 +1,56 @@
+package io.jumpmq.broker;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.metrics.ChannelCounters;
+import io.jumpmq.metrics.DropCounters;
+import io.jumpmq.metrics.NodeCounters;
+import io.jumpmq.metrics.SocketCounters;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+
+/** The node's counters, for statistics and metrics. Those of a loop are written on that loop; any thread may read. */
+public final class BrokerCounters {
+    private final NodeCounters events = new NodeCounters();
+    private final LongAdder deferredSettlements = new LongAdder();
+    private final DropCounters drops;
+    private final List<ChannelCounters> channels;
+    private final List<SocketCounters> sockets;
+    private final List<DeathCounters> deaths;
+
+    BrokerCounters(List<Loop> loops, DropCounters drops) {
+        this.drops = drops;
+        this.channels = loops.stream().map(loop -> ChannelCounters.ofLoop()).toList();
+        this.sockets = loops.stream().map(loop -> SocketCounters.ofLoop()).toList();
+        this.deaths = loops.stream().map(loop -> new DeathCounters()).toList();
+    }
+
+    /** Totals of all channels of a loop. */
+    public ChannelCounters channels(Loop loop) {
+        return channels.get(loop.index());
+    }
+
+    /** Totals of all sockets of a loop. */
+    public SocketCounters sockets(Loop loop) {
+        return sockets.get(loop.index());
+    }
+
+    /** Dead messages of all queues of a loop. */
+    public DeathCounters deaths(Loop loop) {
+        return deaths.get(loop.index());
+    }
+
+    /** Churn of connections and queues, and login attempts. */
+    public NodeCounters events() {
+        return events;
+    }
+
+    /** The messages that this node has dropped. */
+    public DropCounters drops() {
+        return drops;
+    }
+
+    /** How many acknowledgements of this node's clients wait for earlier publishes. */
+    public LongAdder deferredSettlements() {
+        return deferredSettlements;
+    }
+}

@@ -1,0 +1,17 @@
+package io.jumpmq.broker;
+
+import io.jumpmq.broker.node.Incarnation;
+import java.util.List;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.flow.MemoryBudget;
+
+/** What the running queues of one node share. */
+record QueueContext(
+        Incarnation incarnation,
+        List<Loop> loops,
+        CatalogActor commands,
+        MessageStore store,
+        MemoryBudget memory,
+        Backpressure backpressure,
+        BrokerCounters counters,
+        QueueRegistry queues) {}
