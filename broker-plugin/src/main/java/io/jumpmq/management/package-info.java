@@ -1,6 +1,8 @@
 /**
- * What operators reach over HTTP: RabbitMQ's management API, the rings, and the web pages. Requests run on threads of
- * their own; what changes something goes through {@link io.jumpmq.broker.Broker#administer}.
+ * The management server: login, origin checks, the audit log and the web pages, in front of RabbitMQ's HTTP API.
+ *
+ * <p>Each subpackage may use only those after it: {@code metrics} and {@code definitions}, {@code api}, {@code stats}, {@code node},
+ * {@code http}. Requests run on their own threads and change the catalog through {@link io.jumpmq.broker.CatalogActor#administer}.
  */
 @NullMarked
 package io.jumpmq.management;

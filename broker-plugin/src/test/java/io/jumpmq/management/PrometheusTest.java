@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import io.jumpmq.management.http.FieldsTest;
 import io.jumpmq.testing.Timeouts;
 import java.net.URI;
 import java.time.Instant;

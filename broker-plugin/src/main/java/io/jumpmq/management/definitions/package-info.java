@@ -1,3 +1,4 @@
+/** Export and import of definitions in RabbitMQ's JSON format, with the rings. */
 @NullMarked
 package io.jumpmq.management.definitions;
 

@@ -1,3 +1,4 @@
+/** Periodic samples of the node's counters, and the rates and chart histories computed from them. */
 @NullMarked
 package io.jumpmq.management.stats;
 

@@ -1,4 +1,4 @@
-package io.jumpmq.management.http;
+package io.jumpmq.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import io.jumpmq.management.Api;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * but for those that are listed. With {@code -Dmanagement.uri} and {@code -Dbroker.uri} the list itself is tested.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-public class FieldsTest {
+class FieldsTest {
     private static final String LIST = "/management/fields.txt";
     private static final Pattern VARIABLE = Pattern.compile("\\{(\\w+)}");
 
@@ -49,7 +48,7 @@ public class FieldsTest {
      * @param onlyHere what only we have
      * @param removed those of {@code types} that RabbitMQ no longer has
      */
-    public record Section(
+    record Section(
             String resource,
             Map<String, Set<String>> types,
             List<String> notHere,
@@ -61,7 +60,7 @@ public class FieldsTest {
         }
 
         /** Asserts that the tested broker has the listed fields with their types, and no others. */
-        public void check(Map<String, Set<String>> seen) {
+        void check(Map<String, Set<String>> seen) {
             List<String> absent = Api.isRabbitMq() ? removed : List.of();
             assertThat(types.keySet())
                     .filteredOn(field -> !seen.containsKey(field))
@@ -89,11 +88,11 @@ public class FieldsTest {
         }
     }
 
-    public static List<Section> sections() throws IOException {
+    static List<Section> sections() throws IOException {
         return sections(LIST);
     }
 
-    public static List<Section> sections(String resource) throws IOException {
+    static List<Section> sections(String resource) throws IOException {
         List<Section> sections = new ArrayList<>();
         try (InputStream in = Objects.requireNonNull(FieldsTest.class.getResourceAsStream(resource))) {
             for (String block : new String(in.readAllBytes(), UTF_8).split("\n\n", -1)) {

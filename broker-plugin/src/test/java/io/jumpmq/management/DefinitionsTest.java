@@ -1,4 +1,4 @@
-package io.jumpmq.management.definitions;
+package io.jumpmq.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
-import io.jumpmq.management.Api;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
