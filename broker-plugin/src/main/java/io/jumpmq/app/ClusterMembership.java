@@ -149,7 +149,9 @@ final class ClusterMembership implements AutoCloseable {
             release(broker, Long.MAX_VALUE);
             formation.requireWanted();
             if (!broker.catalog().globalParameters().containsKey(Node.CLUSTER_NAME)) {
-                broker.commands().administer(List.of(Node.nameCluster(self.name()))).join();
+                broker.commands()
+                        .administer(List.of(Node.nameCluster(self.name())))
+                        .join();
             }
         } else {
             if (Holdings.of(self.id(), broker.catalog()).hasData()) {

@@ -271,7 +271,10 @@ final class RunningBroker implements AutoCloseable {
     private static void recover(JumpMq.Builder settings, Broker broker, @Nullable DiskStore store, StartReport report)
             throws IOException {
         int changes = store == null ? 0 : store.recoveredChanges().size();
-        report.at(() -> "loading the catalog: " + changes + " changes, " + broker.catalog().vhosts().stream().mapToInt(vhost -> vhost.queues().size()).sum() + " queues so far");
+        report.at(() -> "loading the catalog: " + changes + " changes, "
+                + broker.catalog().vhosts().stream()
+                        .mapToInt(vhost -> vhost.queues().size())
+                        .sum() + " queues so far");
         List<Change> snapshot = new ArrayList<>();
         try {
             onLoop(broker.commands().loop(), () -> {
@@ -404,7 +407,8 @@ final class RunningBroker implements AutoCloseable {
         }
         if (!settings.clusterName.isEmpty()) {
             node.broker()
-                    .commands().administer(List.of(Node.nameCluster(settings.clusterName)))
+                    .commands()
+                    .administer(List.of(Node.nameCluster(settings.clusterName)))
                     .join();
         }
         if (cluster != null && settings.cluster != null && settings.cluster.pausesInMinority()) {
@@ -539,7 +543,8 @@ final class RunningBroker implements AutoCloseable {
     /** Acknowledgements wait for the disk to flush earlier publishes. Without them, their messages would be delivered again. */
     private void awaitDeferredSettlements() {
         for (long waited = 0;
-                waited < STOP_MILLIS && node.broker().counters().deferredSettlements().sum() > 0;
+                waited < STOP_MILLIS
+                        && node.broker().counters().deferredSettlements().sum() > 0;
                 waited++) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }

@@ -90,7 +90,8 @@ public final class Broker {
         this.counters = new BrokerCounters(this.loops, placement.drops());
         this.backpressure = new Backpressure(this.loops, memory, store);
         this.commands = new CatalogActor(catalogLoop, incarnation, types, new Observer(), log);
-        this.queues = new QueueRegistry(incarnation, this.loops, commands, store, memory, backpressure, counters, placement);
+        this.queues =
+                new QueueRegistry(incarnation, this.loops, commands, store, memory, backpressure, counters, placement);
         this.clusterLoad = new ClusterLoad(commands.catalog(), backpressure);
         this.replies = new ReplyAddresses(incarnation.node(), new OtherNodes(), counters.drops());
     }
@@ -287,7 +288,12 @@ public final class Broker {
     }
 
     /** See {@link #commands()}. */
-    public void submitEach(Loop from, List<Command> commands, String user, boolean awaited, Receiver<List<CatalogLog.Outcome>> answer) {
+    public void submitEach(
+            Loop from,
+            List<Command> commands,
+            String user,
+            boolean awaited,
+            Receiver<List<CatalogLog.Outcome>> answer) {
         commands().submitEach(from, commands, user, awaited, answer);
     }
 

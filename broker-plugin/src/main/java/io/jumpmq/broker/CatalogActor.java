@@ -1,7 +1,5 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.AwaitArgument.Scope;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
@@ -9,6 +7,8 @@ import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.InapplicableException;
+import io.jumpmq.broker.catalog.QueueMove;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.catalog.Rings;
@@ -184,7 +184,12 @@ public final class CatalogActor implements CatalogLog.Machine {
 
     /** Reports that this node has done its part in a queue's move. */
     void stepMove(Loop from, QueueRecord queue, QueueMove.Step step, Receiver<CatalogLog.Outcome> answer) {
-        submit(from, new Command.StepMove(queue.vhost(), queue.name(), queue.site().id(), step, node), "", true, answer);
+        submit(
+                from,
+                new Command.StepMove(queue.vhost(), queue.name(), queue.site().id(), step, node),
+                "",
+                true,
+                answer);
     }
 
     /** Deletes the transient queues and exchanges of this node's earlier incarnations; completes when that is durable. */
@@ -313,7 +318,8 @@ public final class CatalogActor implements CatalogLog.Machine {
             request.tell(new CatalogLog.Outcome.Failed(String.valueOf(e.getMessage())));
             String commands = shown(asked);
             if (applying) {
-                throw new IllegalStateException("A catalog change was applied in part and not recorded: " + commands, e);
+                throw new IllegalStateException(
+                        "A catalog change was applied in part and not recorded: " + commands, e);
             }
             loop.survived(new IllegalStateException("Failed to evaluate commands " + commands, e));
         }

@@ -57,9 +57,12 @@ public final class ClusterLoad {
     /** Replaces the reports of the other nodes. */
     public void countOthers(Map<NodeId, Load> loads) {
         others = Map.copyOf(loads);
-        vhostConnections.countElsewhere(loads.values().stream().map(Load::vhostConnections).toList());
-        userConnections.countElsewhere(loads.values().stream().map(Load::userConnections).toList());
-        userChannels.countElsewhere(loads.values().stream().map(Load::userChannels).toList());
+        vhostConnections.countElsewhere(
+                loads.values().stream().map(Load::vhostConnections).toList());
+        userConnections.countElsewhere(
+                loads.values().stream().map(Load::userConnections).toList());
+        userChannels.countElsewhere(
+                loads.values().stream().map(Load::userChannels).toList());
     }
 
     /** The latest reports of the reachable other nodes. */

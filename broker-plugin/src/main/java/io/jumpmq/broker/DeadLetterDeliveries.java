@@ -107,7 +107,8 @@ final class DeadLetterDeliveries {
         ExchangeRecord exchange = vhost == null ? null : vhost.exchange(exchangeName);
         return vhost == null || exchange == null
                 ? new QueuePort[0]
-                : new Publisher(catalog, context.counters().drops(), vhost, home).routeOrDrop(exchange, letter.message());
+                : new Publisher(catalog, context.counters().drops(), vhost, home)
+                        .routeOrDrop(exchange, letter.message());
     }
 
     private static @Nullable DropReason failure(PublishOutcome worst) {

@@ -123,9 +123,14 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         this.queue = queue;
         this.id = id;
         this.home = home;
-        this.log = new WriteBehindLog(context.store().open(id, home, this), context.queues().writeBehind(home));
+        this.log = new WriteBehindLog(
+                context.store().open(id, home, this), context.queues().writeBehind(home));
         this.core = new MessageQueue(
-                queue.name(), queue.settings(), this, log, context.commands().loop().nowMillis()); // Whose turn it is.
+                queue.name(),
+                queue.settings(),
+                this,
+                log,
+                context.commands().loop().nowMillis()); // Whose turn it is.
         this.deletion = new QueueDeletion(context, queue, home, core);
         this.deliveries = new DeadLetterDeliveries(context, queue, home, this::onDeadLetterAnswered);
         if (context.queues().isClustered()) {
@@ -362,7 +367,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     public void deleted(Loop from) {
         from.send(home, runNow, () -> {
             if (queue.isDeleted()) {
-                context.counters().drops()
+                context.counters()
+                        .drops()
                         .count(
                                 DropReason.QUEUE_DELETED,
                                 queue,
@@ -451,7 +457,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     private void onLoaded(Loaded loaded) {
         if (!loaded.stops()) {
-            context.counters().drops().count(DropReason.DAMAGED, queue, loaded.unreadable().size());
+            context.counters()
+                    .drops()
+                    .count(DropReason.DAMAGED, queue, loaded.unreadable().size());
         }
         core.loaded(loaded, home.nowMillis());
         answerGets();
@@ -498,7 +506,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         home.submit(runNow, () -> {
             log.stop();
             long messages = (long) core.ready() + core.unacknowledged() + core.dead();
-            context.counters().drops()
+            context.counters()
+                    .drops()
                     .count(DropReason.SHUTDOWN, queue, messages - (queue.isRecoverable() ? core.persistent() : 0));
             seen.complete(core.noteSeen());
         });
@@ -512,7 +521,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         } else if (deletion.isProposed()) {
             deletion.hold(() -> onPublish(message), message.footprint());
         } else {
-            context.counters().drops().count(queue.isDeleted() ? DropReason.QUEUE_DELETED : DropReason.UNREACHABLE, queue, 1);
+            context.counters()
+                    .drops()
+                    .count(queue.isDeleted() ? DropReason.QUEUE_DELETED : DropReason.UNREACHABLE, queue, 1);
         }
     }
 
@@ -680,7 +691,8 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     @Override
     public void died(DeathReason reason) {
         Strategy strategy = core.settings().deadLettersAtLeastOnce() ? Strategy.AT_LEAST_ONCE : Strategy.AT_MOST_ONCE;
-        context.counters().deaths(home)
+        context.counters()
+                .deaths(home)
                 .died(
                         core.settings().quorum(),
                         core.settings().deadLetterExchange() == null ? Strategy.DISABLED : strategy,

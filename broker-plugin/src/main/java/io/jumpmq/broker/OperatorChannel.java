@@ -61,7 +61,11 @@ public final class OperatorChannel {
     public CompletableFuture<Boolean> publish(
             VirtualHost vhost, ExchangeRecord exchange, Message message, String user) {
         return publish(
-                vhost, exchange, message, user, queues -> broker.backpressure().congestion().alarmFor(queues));
+                vhost,
+                exchange,
+                message,
+                user,
+                queues -> broker.backpressure().congestion().alarmFor(queues));
     }
 
     /** As {@link #publish}, for a health check that fetches its message again at once: an alarm does not stop it. */

@@ -1,9 +1,9 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import java.util.List;
-import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.flow.MemoryBudget;
 
 /** What the running queues of one node share. */
 record QueueContext(

@@ -44,12 +44,13 @@ public final class QueueDeleter {
             }
             // Repeating the command changes nothing; its answer comes when this node has applied the first one.
             Command again = new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
-            broker.commands().submit(
-                    from,
-                    again,
-                    request.user(),
-                    true,
-                    outcome -> answer.receive(reply(result.messages(), outcome.failure())));
+            broker.commands()
+                    .submit(
+                            from,
+                            again,
+                            request.user(),
+                            true,
+                            outcome -> answer.receive(reply(result.messages(), outcome.failure())));
         });
     }
 

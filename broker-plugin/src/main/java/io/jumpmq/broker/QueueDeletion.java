@@ -158,8 +158,13 @@ final class QueueDeletion {
     }
 
     private void submit(String user, Receiver<Outcome> then) {
-        context.commands().submit(
-                home, new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id()), user, !user.isEmpty(), then);
+        context.commands()
+                .submit(
+                        home,
+                        new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id()),
+                        user,
+                        !user.isEmpty(),
+                        then);
     }
 
     private boolean isApplied(Outcome outcome) {

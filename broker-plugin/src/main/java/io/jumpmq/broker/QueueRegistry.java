@@ -1,11 +1,10 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.node.Incarnation;
-import io.jumpmq.broker.flow.MemoryBudget;
-import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSite;
+import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.QueueFigures;
@@ -37,7 +36,15 @@ public final class QueueRegistry {
     private volatile ConsumerExit consumerExit = ConsumerExit.LEFT;
 
     /** A registry without queues. */
-    public QueueRegistry(Incarnation incarnation, List<Loop> loops, CatalogActor commands, MessageStore store, MemoryBudget memory, Backpressure backpressure, BrokerCounters counters, QueuePlacement placement) {
+    public QueueRegistry(
+            Incarnation incarnation,
+            List<Loop> loops,
+            CatalogActor commands,
+            MessageStore store,
+            MemoryBudget memory,
+            Backpressure backpressure,
+            BrokerCounters counters,
+            QueuePlacement placement) {
         this.placement = placement;
         this.writeBehinds = loops.stream().map(WriteBehind::new).toList();
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
@@ -63,7 +70,8 @@ public final class QueueRegistry {
 
     /** A queue has another home, or its move has advanced. */
     QueuePort placed(QueueRecord queue) {
-        MovedQueue moved = queue.port() instanceof MovedQueue known ? known : new MovedQueue(context, queue, queue.port());
+        MovedQueue moved =
+                queue.port() instanceof MovedQueue known ? known : new MovedQueue(context, queue, queue.port());
         moved.follow();
         return moved;
     }

@@ -162,7 +162,8 @@ public final class ManagementServer implements AutoCloseable {
     }
 
     private static Site site(Node node, Authenticator authenticator, @Nullable HttpError stopped) {
-        return new Site(node, new Logins(authenticator, node.broker().counters().events()), new Statistics(node), stopped);
+        return new Site(
+                node, new Logins(authenticator, node.broker().counters().events()), new Statistics(node), stopped);
     }
 
     private HttpHandler handler(Site its) {

@@ -34,8 +34,11 @@ import org.jspecify.annotations.Nullable;
 /** Virtual hosts and their limits, users, permissions. */
 public final class AccessResources {
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final String MAX_CONNECTIONS = "max-connections";
+    static final String MAX_CONNECTIONS = "max-connections";
     private static final String MAX_QUEUES = "max-queues";
+
+    /** The names of a virtual host's limits. */
+    public static final List<String> LIMITS = List.of(MAX_CONNECTIONS, MAX_QUEUES);
 
     private final Node node;
     private final ScatterGather gathering;
@@ -250,14 +253,17 @@ public final class AccessResources {
         return value < 0 ? OptionalInt.empty() : OptionalInt.of((int) value);
     }
 
+    static HttpError unknownLimit(Call call, List<String> known) {
+        return HttpError.badRequest(
+                "Unrecognised terms [{" + call.at("name") + "}] in limits: expected " + String.join(" or ", known));
+    }
+
     private static void setLimit(Call call, OptionalInt value) {
         VirtualHost vhost = call.visibleVhost();
         VhostLimits limits = switch (call.at("name")) {
             case MAX_CONNECTIONS -> new VhostLimits(value, vhost.limits().maxQueues());
             case MAX_QUEUES -> new VhostLimits(vhost.limits().maxConnections(), value);
-            default ->
-                throw HttpError.badRequest("Unrecognised terms [{" + call.at("name") + "}] in limits: known are "
-                        + MAX_CONNECTIONS + " and " + MAX_QUEUES);
+            default -> throw unknownLimit(call, LIMITS);
         };
         call.carryOut(new Command.SetVhostLimits(vhost.name(), limits));
     }

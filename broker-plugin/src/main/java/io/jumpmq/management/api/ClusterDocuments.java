@@ -85,7 +85,10 @@ final class ClusterDocuments {
                     map.put("name", member.member().name());
                     map.put("peer_addr", member.member().host());
                     map.put("peer_port", member.member().port());
-                    LinkFigures link = node.broker().queues().placement().link(member.member().id());
+                    LinkFigures link = node.broker()
+                            .queues()
+                            .placement()
+                            .link(member.member().id());
                     map.put("unreceived", lag(link.unreceived()));
                     map.put("unflushed", lag(link.unflushed()));
                     map.put("dropped", link.dropped());

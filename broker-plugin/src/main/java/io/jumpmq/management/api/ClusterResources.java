@@ -56,7 +56,8 @@ public final class ClusterResources {
     private Answer belongings(Call call) {
         call.requireMonitor();
         NodeId home = ClusterDocuments.named(cluster, call.at("name")).member().id();
-        Map<String, Object> map = Call.await(node.broker().commands().look(catalog -> new NodeRemovalImpact(home).in(catalog)));
+        Map<String, Object> map =
+                Call.await(node.broker().commands().look(catalog -> new NodeRemovalImpact(home).in(catalog)));
         List<MemberState> others = cluster.members().stream()
                 .filter(state -> !state.member().id().equals(home))
                 .toList();

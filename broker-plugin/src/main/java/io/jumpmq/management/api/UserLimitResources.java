@@ -4,12 +4,12 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
-import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.security.User;
 import io.jumpmq.security.UserLimits;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
@@ -17,8 +17,11 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /user-limits}: how many connections and channels users may have. */
 public final class UserLimitResources {
-    private static final String MAX_CONNECTIONS = "max-connections";
+    private static final String MAX_CONNECTIONS = AccessResources.MAX_CONNECTIONS;
     private static final String MAX_CHANNELS = "max-channels";
+
+    /** The names of a user's limits. */
+    public static final List<String> NAMES = List.of(MAX_CONNECTIONS, MAX_CHANNELS);
 
     private final Node node;
 
@@ -80,9 +83,7 @@ public final class UserLimitResources {
         UserLimits limits = switch (call.at("name")) {
             case MAX_CONNECTIONS -> new UserLimits(value, user.limits().maxChannels());
             case MAX_CHANNELS -> new UserLimits(user.limits().maxConnections(), value);
-            default ->
-                throw HttpError.badRequest("Unrecognised terms [{" + call.at("name") + "}] in limits: known are "
-                        + MAX_CONNECTIONS + " and " + MAX_CHANNELS);
+            default -> throw AccessResources.unknownLimit(call, NAMES);
         };
         call.carryOut(new Command.SetUserLimits(user.name(), limits));
         return Answer.done();

@@ -41,9 +41,6 @@ final class DefinitionImport {
     private static final String NO_STREAMS = "streams are not supported";
     private static final String NO_FEDERATION = "federation is not supported";
 
-    private static final List<String> USER_LIMITS = List.of("max-connections", "max-channels");
-    private static final List<String> VHOST_LIMITS = List.of("max-connections", "max-queues");
-
     /** Top-level objects of RabbitMQ's exports that only describe the exported virtual host. */
     private static final Set<String> DESCRIPTIONS = Set.of("metadata", "limits");
 
@@ -92,7 +89,7 @@ final class DefinitionImport {
             }
         }
         document.node().properties().forEach(section -> skipIfUnknown(section.getKey(), section.getValue()));
-        commands.carryOut(node.broker());
+        commands.carryOut(node.broker().commands());
         report.log();
         return report;
     }
@@ -214,7 +211,7 @@ final class DefinitionImport {
                     element.place,
                     RuntimeParameters.command(
                             RuntimeParameters.LIMITS, element.name, "limits", fields.object("limits")));
-            warnOfUnknownLimits(element, fields.object("limits"), VHOST_LIMITS);
+            warnOfUnknownLimits(element, fields.object("limits"), AccessResources.LIMITS);
         }
         if (fields.node().path("tracing").asBoolean()) {
             element.warn("tracing is not imported: turn it on with 'jumpmq ctl trace_on'");
@@ -232,7 +229,7 @@ final class DefinitionImport {
         Command user = AccessResources.command(name, fields);
         if (fields.node().has("limits")) {
             element.add(user, new Command.SetUserLimits(name, UserLimitResources.limits(fields.object("limits"))));
-            warnOfUnknownLimits(element, fields.object("limits"), USER_LIMITS);
+            warnOfUnknownLimits(element, fields.object("limits"), UserLimitResources.NAMES);
         } else {
             element.add(user);
         }
@@ -263,7 +260,7 @@ final class DefinitionImport {
             case RuntimeParameters.LIMITS -> {
                 element.add(RuntimeParameters.command(
                         component, element.vhost(), fields.requiredText("name"), fields.object("value")));
-                warnOfUnknownLimits(element, fields.object("value"), VHOST_LIMITS);
+                warnOfUnknownLimits(element, fields.object("value"), AccessResources.LIMITS);
             }
             case "shovel" -> element.skip("shovels are not supported");
             case "federation-upstream", "federation-upstream-set" -> element.skip(NO_FEDERATION);

@@ -1,6 +1,6 @@
 package io.jumpmq.management.definitions;
 
-import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.CatalogActor;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.management.http.HttpError;
@@ -24,12 +24,12 @@ final class ImportCommands {
      *
      * @throws HttpError when one is refused; it names the element
      */
-    void carryOut(Broker broker) {
+    void carryOut(CatalogActor catalog) {
         if (commands.isEmpty()) {
             return;
         }
         try {
-            broker.commands().administer(commands).join();
+            catalog.administer(commands).join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof RefusedCommandException refused) {
                 throw HttpError.badRequest(

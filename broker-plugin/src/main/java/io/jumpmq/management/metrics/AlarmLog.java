@@ -39,7 +39,8 @@ public final class AlarmLog implements AutoCloseable {
     public AlarmLog(Node node) {
         this.node = node;
         this.drops = new DropLog(
-                node.broker().counters().drops(), (level, line) -> DROPS.atLevel(level).log(line));
+                node.broker().counters().drops(),
+                (level, line) -> DROPS.atLevel(level).log(line));
         timer.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 

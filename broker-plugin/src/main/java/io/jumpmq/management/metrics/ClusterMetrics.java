@@ -1,6 +1,6 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.QueuePlacement;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.queue.LinkFigures;
@@ -12,43 +12,45 @@ import java.util.List;
 /** Metrics of how the nodes stand to each other, as this one sees it. */
 final class ClusterMetrics {
     private final Cluster cluster;
-    private final Broker broker;
+    private final QueuePlacement placement;
     private final Availability availability;
 
     ClusterMetrics(Node node) {
-        this.broker = node.broker();
+        this.placement = node.broker().queues().placement();
         this.cluster = node.cluster();
         this.availability = node.availability();
     }
 
     void addTo(MetricFamilies families) {
         List<MemberState> members = cluster.members();
-        families.gauge("cluster_members", "Nodes of the cluster", members.size());
+        families.gauge("cluster_members", "Cluster nodes", members.size());
         families.gauge(
                 "cluster_reachable_members",
-                "Those of them that this node reaches, itself among them",
+                "Cluster nodes reachable from this node, including itself",
                 members.stream().filter(MemberState::isReachable).count());
-        families.gauge("cluster_quorum", "1 while changes can be agreed on", cluster.hasQuorum() ? 1 : 0);
+        families.gauge("cluster_quorum", "1 while this node has quorum", cluster.hasQuorum() ? 1 : 0);
         families.gauge(
                 "cluster_drained", "1 while this node is drained for maintenance", availability.isDrained() ? 1 : 0);
-        families.gauge("cluster_applied_index", "Up to where this node has applied the log", cluster.appliedIndex());
+        families.gauge("cluster_applied_index", "Last Raft log index applied on this node", cluster.appliedIndex());
         families.counter(
                 "cluster_ignored_extensions_total",
-                "Frames and extensions from other nodes that only later versions know",
+                "Unknown frames and extensions received from nodes of a later version",
                 cluster.ignoredExtensions());
         for (MemberState member : members) {
             if (member.member().id().equals(cluster.self())) {
                 families.gauge(
-                        "cluster_leader", "1 if this node leads", member.role() == MemberState.Role.LEADER ? 1 : 0);
+                        "cluster_leader",
+                        "1 if this node is the Raft leader",
+                        member.role() == MemberState.Role.LEADER ? 1 : 0);
                 families.gauge(
                         "cluster_alarms",
-                        "Reasons for which this node does not follow the cluster",
+                        "Alarms that keep this node from following the cluster's log",
                         member.alarms().size());
             } else {
                 addLink(
                         families,
                         member.member().name(),
-                        broker.queues().placement().link(member.member().id()));
+                        placement.link(member.member().id()));
             }
         }
     }
@@ -58,15 +60,16 @@ final class ClusterMetrics {
         addLag(families, link.unflushed(), "peer", peer, "stage", "unflushed");
         families.counter(
                 "cluster_link_dropped_messages",
-                "Published without confirms to queues of a node that could not be reached",
+                "Messages without confirms dropped because their queue's node was unreachable",
                 link.dropped(),
                 "peer",
                 peer);
     }
 
     private static void addLag(MetricFamilies families, QueueLag lag, String... labels) {
-        families.gauge("cluster_link_lag_messages", "On their way to queues of another node", lag.messages(), labels);
-        families.gauge("cluster_link_lag_bytes", "Size of what is on its way to another node", lag.bytes(), labels);
-        families.gauge("cluster_link_lag_seconds", "Age of the oldest message on its way", lag.millis() / 1e3, labels);
+        families.gauge(
+                "cluster_link_lag_messages", "Messages in flight to queues of another node", lag.messages(), labels);
+        families.gauge("cluster_link_lag_bytes", "Bytes in flight to another node", lag.bytes(), labels);
+        families.gauge("cluster_link_lag_seconds", "Age of the oldest message in flight", lag.millis() / 1e3, labels);
     }
 }

@@ -1,50 +1,41 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.BrokerCounters;
 import io.jumpmq.broker.DeathCounters;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DeliveryCounters;
 import io.jumpmq.metrics.SocketCounters;
+import java.util.List;
 import java.util.function.ToLongFunction;
 
 /** What the loops of a node have counted, summed up. */
 final class LoopTotals {
-    private final Broker broker;
+    private final List<Loop> loops;
+    private final BrokerCounters counters;
 
-    LoopTotals(Broker broker) {
-        this.broker = broker;
+    LoopTotals(List<Loop> loops, BrokerCounters counters) {
+        this.loops = loops;
+        this.counters = counters;
     }
 
     /** Of all channels. */
     long channels(ToLongFunction<ChannelCounters> of) {
-        long sum = 0;
-        for (Loop loop : broker.loops()) {
-            sum += of.applyAsLong(broker.counters().channels(loop));
-        }
-        return sum;
+        return loops.stream().map(counters::channels).mapToLong(of).sum();
     }
 
     /** Of deliveries from quorum queues, or from all others. */
     long deliveries(boolean quorum, ToLongFunction<DeliveryCounters> of) {
-        return channels(counters -> of.applyAsLong(counters.of(quorum)));
+        return channels(channel -> of.applyAsLong(channel.of(quorum)));
     }
 
     /** Of all sockets. */
     long sockets(ToLongFunction<SocketCounters> of) {
-        long sum = 0;
-        for (Loop loop : broker.loops()) {
-            sum += of.applyAsLong(broker.counters().sockets(loop));
-        }
-        return sum;
+        return loops.stream().map(counters::sockets).mapToLong(of).sum();
     }
 
     /** Of messages that died. */
     long deaths(ToLongFunction<DeathCounters> of) {
-        long sum = 0;
-        for (Loop loop : broker.loops()) {
-            sum += of.applyAsLong(broker.counters().deaths(loop));
-        }
-        return sum;
+        return loops.stream().map(counters::deaths).mapToLong(of).sum();
     }
 }

@@ -23,11 +23,15 @@ final class MessageMetrics {
 
     void addTo(MetricFamilies families) {
         global(families, "received", "Messages received", ChannelCounters::published);
-        global(families, "received_confirm", "Messages to confirm received", ChannelCounters::publishedToConfirm);
-        global(families, "routed", "Messages that found a queue", ChannelCounters::messagesRouted);
+        global(
+                families,
+                "received_confirm",
+                "Messages received from publishers that expect confirms",
+                ChannelCounters::publishedToConfirm);
+        global(families, "routed", "Messages routed to a queue", ChannelCounters::messagesRouted);
         global(families, "confirmed", "Messages confirmed", ChannelCounters::confirmed);
-        global(families, "unroutable_dropped", "Messages that found no queue, dropped", ChannelCounters::dropped);
-        global(families, "unroutable_returned", "Messages that found no queue, returned", ChannelCounters::returned);
+        global(families, "unroutable_dropped", "Unroutable messages dropped", ChannelCounters::dropped);
+        global(families, "unroutable_returned", "Unroutable messages returned", ChannelCounters::returned);
         for (boolean quorum : new boolean[] {false, true}) {
             global(
                     families,
@@ -36,31 +40,31 @@ final class MessageMetrics {
                     "Messages delivered or fetched",
                     counters ->
                             counters.delivered() + counters.deliveredNoAck() + counters.got() + counters.gotNoAck());
-            global(families, quorum, "redelivered", "Messages delivered again", DeliveryCounters::redelivered);
+            global(families, quorum, "redelivered", "Messages redelivered", DeliveryCounters::redelivered);
             global(families, quorum, "acknowledged", "Messages acknowledged", DeliveryCounters::acknowledgements);
             global(
                     families,
                     quorum,
                     "delivered_consume_auto_ack",
-                    "Deliveries acknowledged at once",
+                    "Messages delivered with automatic acknowledgement",
                     DeliveryCounters::deliveredNoAck);
             global(
                     families,
                     quorum,
                     "delivered_consume_manual_ack",
-                    "Deliveries to acknowledge",
+                    "Messages delivered with manual acknowledgement",
                     DeliveryCounters::delivered);
             global(
                     families,
                     quorum,
                     "delivered_get_auto_ack",
-                    "Messages fetched and acknowledged at once",
+                    "Messages fetched with automatic acknowledgement",
                     DeliveryCounters::gotNoAck);
             global(
                     families,
                     quorum,
                     "delivered_get_manual_ack",
-                    "Messages fetched to acknowledge",
+                    "Messages fetched with manual acknowledgement",
                     DeliveryCounters::got);
             global(families, quorum, "get_empty", "Fetches from empty queues", DeliveryCounters::getEmpty);
         }
@@ -97,7 +101,7 @@ final class MessageMetrics {
         families.counter(
                 "global_messages_dead_lettered_" + what,
                 what.equals("confirmed")
-                        ? "Dead letters that are safe, of those that must not get lost"
+                        ? "At-least-once dead letters confirmed by their target queues"
                         : "Messages dead-lettered, or dropped where that is disabled",
                 sums.deaths(of),
                 "queue_type",

@@ -30,13 +30,13 @@ final class Metrics {
     private final boolean stores;
 
     Metrics(Node node, Statistics statistics) {
-        LoopTotals sums = new LoopTotals(node.broker());
+        LoopTotals sums = new LoopTotals(node.broker().loops(), node.broker().counters());
         this.node = new NodeMetrics(node, sums);
         this.totals = new TotalMetrics(node, statistics, sums);
         this.messages = new MessageMetrics(sums);
         this.objects = new ObjectMetrics(node, statistics);
         this.rings = new RingMetrics(node);
-        this.store = new StoreMetrics(node.broker());
+        this.store = new StoreMetrics(node.broker().store());
         this.cluster = new ClusterMetrics(node);
         this.drops = node.broker().counters().drops();
         this.stores = node.dataDirectory() != null;

@@ -25,7 +25,7 @@ final class NodeMetrics {
     void identity(MetricFamilies families, String endpoint) {
         families.info(
                 "identity",
-                "The node and its cluster",
+                "Node and cluster identity",
                 "rabbitmq_node",
                 node.name(),
                 "rabbitmq_cluster",
@@ -36,7 +36,7 @@ final class NodeMetrics {
                 endpoint);
         families.info(
                 "build",
-                "Versions: of RabbitMQ, the one whose interfaces these are",
+                "Versions; the RabbitMQ version is the one that JumpMQ is compatible with",
                 "rabbitmq_version",
                 Node.COMPATIBLE_VERSION,
                 "prometheus_plugin_version",
@@ -60,34 +60,34 @@ final class NodeMetrics {
     private void process(MetricFamilies families) {
         ProcessStats process = ProcessStats.now();
         families.gauge("process_open_fds", "Open file descriptors", process.openFiles());
-        families.gauge("process_max_fds", "Most file descriptors that may be open", process.maxFiles());
+        families.gauge("process_max_fds", "File descriptor limit", process.maxFiles());
         families.gauge(
                 "process_open_tcp_sockets",
                 "Open connections",
                 node.connections().all().size());
-        families.gauge("process_max_tcp_sockets", "Most sockets that may be open", process.maxFiles());
+        families.gauge("process_max_tcp_sockets", "Socket limit", process.maxFiles());
         families.gauge(
                 "process_resident_memory_bytes",
-                "Memory that messages take, in queues and on their way: mem_used of the HTTP API",
+                "Memory used by messages, in queues and in flight: mem_used of the HTTP API",
                 node.memory().heldBytes());
         families.gauge(
                 "resident_memory_limit_bytes",
-                "Publishers wait when messages take more: mem_limit of the HTTP API",
+                "Memory high watermark, above which publishers are blocked: mem_limit of the HTTP API",
                 node.memory().limitBytes());
-        families.gauge("disk_space_available_bytes", "Free where the data are", node.diskFree());
+        families.gauge("disk_space_available_bytes", "Free space on the data directory's disk", node.diskFree());
         families.gauge(
                 "disk_space_available_limit_bytes",
-                "Publishers wait when less is free",
+                "Free disk space limit, below which publishers are blocked",
                 node.broker().store().diskLimitBytes());
-        families.gauge("erlang_uptime_seconds", "Since the node started", node.uptimeMillis() / 1000.0);
+        families.gauge("erlang_uptime_seconds", "Node uptime", node.uptimeMillis() / 1000.0);
         Congestion congestion = node.broker().backpressure().congestion();
         families.gauge(
                 "alarms_memory_used_watermark",
-                "1 while messages take more memory than they may",
+                "1 while the memory alarm is in effect",
                 node.memory().isSpent() ? 1 : 0);
         families.gauge(
                 "alarms_free_disk_space_watermark",
-                "1 while the disk has less space than it should",
+                "1 while the disk alarm is in effect",
                 congestion == Congestion.DISK ? 1 : 0);
         families.gauge("alarms_file_descriptor_limit", "Always 0: connections are limited instead", 0);
     }
@@ -108,47 +108,46 @@ final class NodeMetrics {
 
     private void logins(MetricFamilies families, String protocol, NodeCounters.Event all, NodeCounters.Event refused) {
         NodeCounters events = node.broker().counters().events();
-        families.counter("auth_attempts", "Logins tried", events.of(all), "protocol", protocol);
+        families.counter("auth_attempts", "Login attempts", events.of(all), "protocol", protocol);
         families.counter(
                 "auth_attempts_succeeded",
-                "Logins that succeeded",
+                "Successful logins",
                 (double) events.of(all) - events.of(refused),
                 "protocol",
                 protocol);
-        families.counter("auth_attempts_failed", "Logins refused", events.of(refused), "protocol", protocol);
+        families.counter("auth_attempts_failed", "Failed logins", events.of(refused), "protocol", protocol);
     }
 
     /** Our own, about loops and memory. */
     void addOwnTo(MetricFamilies families) {
         families.counter(
                 "consumers_timed_out",
-                "Times that a delivery was not acknowledged in time",
+                "Consumer acknowledgement timeouts",
                 node.broker().counters().events().of(NodeCounters.Event.CONSUMER_TIMED_OUT));
         for (Loop loop : node.broker().loops()) {
             String[] labels = {"loop", Integer.toString(loop.index())};
-            families.gauge("loop_waiting_messages", "Messages between loops that wait", loop.backlog(), labels);
-            families.counter("loop_messages", "Messages between loops that were received", loop.received(), labels);
-            families.counter("loop_turns", "Turns of the loop", loop.turns(), labels);
+            families.gauge(
+                    "loop_waiting_messages", "Inter-loop messages waiting in the mailbox", loop.backlog(), labels);
+            families.counter("loop_messages", "Inter-loop messages received", loop.received(), labels);
+            families.counter("loop_turns", "Event loop iterations", loop.turns(), labels);
             long busyNanos = loop.busyNanos();
             if (busyNanos >= 0) {
                 families.counter(
                         "loop_busy_seconds",
-                        "Time of a processor that the loop's thread has taken; the first runs all loops while there is little to do",
+                        "CPU time of the loop's thread; under light load the first thread runs all loops",
                         busyNanos / NANOS,
                         labels);
             }
         }
         families.gauge(
                 "resident_bytes",
-                "Memory that the process has",
+                "Resident memory of the process",
                 ProcessStats.now().residentBytes());
         families.gauge(
                 "connection_memory_bytes",
-                "What connections hold of message_memory_bytes: messages half sent, uncommitted or unread",
+                "Part of message_memory_bytes held by connections: incomplete, uncommitted or unread messages",
                 node.memory().connections().heldBytes());
         families.gauge(
-                "message_memory_bytes",
-                "Memory that messages take",
-                node.memory().heldBytes());
+                "message_memory_bytes", "Memory used by messages", node.memory().heldBytes());
     }
 }

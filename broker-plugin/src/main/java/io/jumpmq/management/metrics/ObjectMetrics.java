@@ -1,7 +1,6 @@
 package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.session.ChannelInfo;
@@ -63,7 +62,7 @@ final class ObjectMetrics {
             if (timestamp != null) {
                 families.gauge(
                         "queue_head_message_timestamp",
-                        "When the next message was published, as it says itself",
+                        "Timestamp property of the message at the head of the queue",
                         timestamp,
                         "vhost",
                         queue.vhost(),
@@ -75,44 +74,17 @@ final class ObjectMetrics {
 
     private static void queue(
             MetricFamilies families, QueueRecord queue, boolean coarse, boolean consumers, boolean all) {
-        QueueFigures figures = queue.port().figures();
-        String[] labels = {"vhost", queue.vhost(), "queue", queue.name()};
+        QueueMetrics metrics = new QueueMetrics(
+                families, List.of(queue.port().figures()), "vhost", queue.vhost(), "queue", queue.name());
+        if (all) {
+            metrics.addAll();
+            return;
+        }
         if (coarse) {
-            families.gauge("queue_messages_ready", "Messages ready to be delivered", figures.ready(), labels);
-            families.gauge(
-                    "queue_messages_unacked",
-                    "Messages delivered and not acknowledged",
-                    figures.unacknowledged(),
-                    labels);
-            families.gauge(
-                    "queue_messages",
-                    "Messages ready and unacknowledged",
-                    (double) figures.ready() + figures.unacknowledged(),
-                    labels);
+            metrics.addCoarse();
         }
         if (consumers) {
-            families.gauge("queue_consumers", "Consumers on a queue", figures.consumers(), labels);
-        }
-        if (all) {
-            families.gauge(
-                    "queue_messages_bytes",
-                    "Bodies of messages ready and unacknowledged",
-                    (double) figures.readyBytes() + figures.unacknowledgedBytes(),
-                    labels);
-            families.gauge("queue_messages_ram_bytes", "Bodies in memory", figures.heldBytes(), labels);
-            families.gauge("queue_messages_paged_out", "Messages on the disk only", figures.pagedOut(), labels);
-            families.gauge(
-                    "queue_messages_persistent", "Messages that survive a restart", figures.persistent(), labels);
-            families.gauge(
-                    "queue_messages_persistent_bytes",
-                    "Bodies of messages that survive a restart",
-                    figures.persistentBytes(),
-                    labels);
-            families.counter(
-                    "queue_messages_published",
-                    "Messages that the queue has taken",
-                    figures.counters().published(),
-                    labels);
+            metrics.addConsumers();
         }
     }
 
@@ -145,12 +117,6 @@ final class ObjectMetrics {
     }
 
     private static void channel(MetricFamilies families, ConnectionInfo connection, ChannelInfo channel) {
-        String[] labels = {"channel", connection.name() + " (" + channel.number() + ")"};
-        families.gauge("channel_consumers", "Consumers", channel.consumers().size(), labels);
-        families.gauge("channel_messages_unacked", "Deliveries not acknowledged", channel.unacknowledged(), labels);
-        families.gauge("channel_messages_unconfirmed", "Messages not confirmed", channel.unconfirmed(), labels);
-        families.gauge("channel_messages_uncommitted", "Messages not committed", channel.uncommitted(), labels);
-        families.gauge("channel_acks_uncommitted", "Acknowledgements not committed", channel.acksUncommitted(), labels);
-        families.gauge("channel_prefetch", "Limit of the whole channel", channel.channelPrefetch(), labels);
+        TotalMetrics.channels(families, List.of(channel), "channel", connection.name() + " (" + channel.number() + ")");
     }
 }

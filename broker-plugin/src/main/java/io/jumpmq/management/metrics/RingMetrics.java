@@ -70,12 +70,12 @@ final class RingMetrics {
         families.gauge("ring_destinations", "Queues and exchanges on the ring", weights.size(), labels);
         families.counter(
                 "ring_unroutable",
-                "Messages that came while nothing was bound",
+                "Messages published while the ring had no bindings",
                 router.unroutable().total(),
                 labels);
         families.gauge(
                 "ring_distinct_keys",
-                "Different keys seen, an estimate",
+                "Estimated number of distinct keys",
                 router.keys().distinct(),
                 labels);
         List<RingHistory.Entry> history = router.history();
@@ -87,7 +87,7 @@ final class RingMetrics {
                     labels);
             families.gauge(
                     "ring_last_change_timestamp_seconds",
-                    "When the ring has last changed",
+                    "Time of the ring's last change",
                     history.get(0).atMillis() / 1000.0,
                     labels);
         }
@@ -95,14 +95,18 @@ final class RingMetrics {
         if (test != null) {
             families.gauge(
                     "ring_chi_squared_p_value",
-                    "Probability of so uneven a spread of the sampled keys if it is even",
+                    "P-value of the uniformity test on the sampled keys",
                     test.pValue(),
                     labels);
-            families.gauge("ring_max_to_mean_ratio", "Largest share of keys to expected", test.maxToMean(), labels);
+            families.gauge(
+                    "ring_max_to_mean_ratio",
+                    "Largest ratio of a destination's actual to expected share of keys",
+                    test.maxToMean(),
+                    labels);
         }
         families.gauge(
                 "ring_hottest_key_ratio",
-                "Share of messages with the most frequent key, an estimate",
+                "Estimated share of messages with the most frequent key",
                 router.hotKeys().atLeast(0).stream()
                         .findFirst()
                         .map(hot -> hot.share())
@@ -158,7 +162,7 @@ final class RingMetrics {
                 labels);
         families.gauge(
                 "ring_routed_since_change",
-                "Messages routed to a destination since the ring has last changed",
+                "Messages routed to a destination since the ring's last change",
                 member.routed().since(state.epoch()),
                 labels);
     }

@@ -1,6 +1,6 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.MessageStore;
 import io.jumpmq.management.stats.NodeStats;
 import io.jumpmq.metrics.DiskCounters;
 import io.jumpmq.metrics.StoreFigures;
@@ -12,15 +12,15 @@ final class StoreMetrics {
     private static final double NANOS = 1e9;
     private static final double MICROS = 1e6;
 
-    private final Broker broker;
+    private final MessageStore messages;
 
-    StoreMetrics(Broker broker) {
-        this.broker = broker;
+    StoreMetrics(MessageStore messages) {
+        this.messages = messages;
     }
 
     /** What RabbitMQ tells of its files, as far as it has a meaning here. */
     void addTo(MetricFamilies families) {
-        StoreFigures store = broker.store().figures();
+        StoreFigures store = messages.figures();
         operations(
                 families, "read", "Reads from the store's files", store.disk().reads());
         operations(
@@ -46,24 +46,26 @@ final class StoreMetrics {
 
     /** Our own, about what is stored. */
     void addOwnTo(MetricFamilies families) {
-        StoreFigures store = broker.store().figures();
-        families.gauge("store_segments", "Files of messages", store.segments());
-        families.gauge("store_disk_bytes", "Size of these files", store.diskBytes());
-        families.gauge("store_live_bytes", "Taken by messages that are still there", store.liveBytes());
-        families.gauge("store_unflushed_bytes", "Messages that do not last yet", store.unflushedBytes());
-        families.gauge("store_low_on_disk", "1 while publishers wait for room", store.lowOnDisk() ? 1 : 0);
-        families.gauge("store_damaged_messages", "Messages that cannot be read any more", store.damagedMessages());
+        StoreFigures store = messages.figures();
+        families.gauge("store_segments", "Message segment files", store.segments());
+        families.gauge("store_disk_bytes", "Total size of the segment files", store.diskBytes());
+        families.gauge("store_live_bytes", "Bytes of live messages in the segment files", store.liveBytes());
+        families.gauge("store_unflushed_bytes", "Bytes of messages not yet flushed to disk", store.unflushedBytes());
+        families.gauge("store_low_on_disk", "1 while the disk alarm blocks publishers", store.lowOnDisk() ? 1 : 0);
+        families.gauge("store_damaged_messages", "Damaged messages that cannot be read", store.damagedMessages());
         families.gauge("store_failed", "1 when the disk has failed: nothing is confirmed", store.failed() ? 1 : 0);
         families.counter(
                 "store_messages_written",
-                "Messages written to survive",
+                "Persistent messages written",
                 store.messages().written());
         families.counter(
                 "store_messages_paged_out",
-                "Messages written because memory was short",
+                "Messages paged out under memory pressure",
                 store.messages().pagedOut());
         families.counter(
-                "store_paged_out_bytes", "Their bodies", store.messages().pagedOutBytes());
+                "store_paged_out_bytes",
+                "Body bytes of the messages paged out",
+                store.messages().pagedOutBytes());
         families.counter(
                 "store_messages_read", "Messages read back", store.messages().read());
         List<Double> bounds = new ArrayList<>();
@@ -77,7 +79,7 @@ final class StoreMetrics {
         }
         families.histogram(
                 "store_flush_seconds",
-                "Time that flushes of the store's files took",
+                "Duration of flushes of the store's files",
                 bounds,
                 counts,
                 store.disk().flushes().nanos() / NANOS);
