@@ -189,7 +189,7 @@ final class CatalogHistory implements AutoCloseable {
         }
 
         private void failed(String reason, Effect effect) {
-            if (reason.contains("nothing can be changed for now")) {
+            if (reason.contains("cluster metadata cannot be changed now")) {
                 answered("no quorum", Optional::of);
             } else if (reason.contains("no queue '")) {
                 answered("no queue", state -> state.when(found -> !found.exists));

@@ -295,7 +295,7 @@ class ClusterIT {
             assertThatThrownBy(() -> channel.queueDeclare("refused", true, false, false, Map.of()))
                     .isInstanceOf(IOException.class)
                     .rootCause()
-                    .hasMessageContaining("nothing can be changed for now");
+                    .hasMessageContaining("cluster metadata cannot be changed now");
         }
         assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since)).isLessThan(AT_ONCE_MILLIS);
         assertThat(placement(left)).as("it routes as before").isEqualTo(before);

@@ -108,7 +108,7 @@ class DynamicClusterTest {
     private static void awaitThreeVoters(List<Future<JumpMq>> nodes, String addresses) {
         for (Future<JumpMq> node : nodes) {
             await().untilAsserted(() -> assertThat(run(node, "cluster status"))
-                    .contains("changes can be agreed on")
+                    .contains("quorum is available")
                     .containsPattern("(?s)((leader|follower) +up +\\d+ +" + addresses + ":.*){3}"));
         }
     }

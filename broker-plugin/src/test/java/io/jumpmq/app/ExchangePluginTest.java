@@ -195,8 +195,8 @@ class ExchangePluginTest {
         assertThat(api("exchanges/%2f/rest").has("waits_for_type")).isFalse();
         assertThat(ways().values()).containsOnly("rest");
         assertThat(refusal(c -> c.queueBind("rest", "sharded", "")))
-                .isEqualTo("406 PRECONDITION_FAILED - exchange 'sharded' in vhost '/' waits for its type "
-                        + "'x-modulus-hash', which no plugin brings: it can only be deleted");
+                .isEqualTo("406 PRECONDITION_FAILED - exchange 'sharded' in vhost '/' has type "
+                        + "'x-modulus-hash', whose plugin is not installed: install the plugin or delete the exchange");
         assertThat(refusal(c -> c.queueUnbind("q1", "sharded", ""))).startsWith("406 PRECONDITION_FAILED - ");
         assertThat(request("POST", "bindings/%2f/e/sharded/q/rest", "{}").statusCode())
                 .isEqualTo(400);

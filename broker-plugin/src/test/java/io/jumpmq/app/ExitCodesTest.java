@@ -136,7 +136,7 @@ class ExitCodesTest {
                             .as(result.err())
                             .isIn(verb.group(1).startsWith("await_") ? 75 : 69, 70);
                     if (result.code() == 70) {
-                        assertThat(result.err()).contains("has no meaning for JumpMQ");
+                        assertThat(result.err()).contains("is not supported by JumpMQ");
                     }
                 }));
     }
