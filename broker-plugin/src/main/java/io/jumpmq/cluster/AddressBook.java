@@ -3,6 +3,7 @@ package io.jumpmq.cluster;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Rpc;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -27,20 +28,20 @@ final class AddressBook {
     private record Moved(Member recorded, Member announced) {}
 
     private final Member self;
-    private final Questions questions;
+    private final Rpc rpc;
     private final Supplier<ClusterRecord> cluster;
     private final Map<NodeId, Moved> moved = new ConcurrentHashMap<>();
 
-    AddressBook(Member self, Questions questions, Supplier<ClusterRecord> cluster) {
+    AddressBook(Member self, Rpc rpc, Supplier<ClusterRecord> cluster) {
         this.self = self;
-        this.questions = questions;
+        this.rpc = rpc;
         this.cluster = cluster;
     }
 
     /** Answers other nodes from now on: the catalog is loaded. */
     void serve() {
-        questions.answer(Questions.Subject.ADDRESSES, question -> {
-            receive(question);
+        rpc.serve(Rpc.Subject.ADDRESSES, request -> {
+            receive(request);
             return CompletableFuture.completedFuture(encode());
         });
     }
@@ -65,7 +66,7 @@ final class AddressBook {
     }
 
     private CompletableFuture<List<Member>> ask(String host, int port) {
-        return questions.ask(host, port, Questions.Subject.ADDRESSES, encode()).thenApply(this::receive);
+        return rpc.call(host, port, Rpc.Subject.ADDRESSES, encode()).thenApply(this::receive);
     }
 
     /** This node first, then the other members. */

@@ -11,6 +11,7 @@ import io.jumpmq.broker.catalog.ChangeCodec;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.microraft.statemachine.StateMachine;
@@ -108,7 +109,7 @@ final class CatalogReplica implements StateMachine {
 
     private void stop(String why) {
         alarm = why;
-        LOG.error("This node does not follow the cluster's log any more, and routes by what it has: {}", why);
+        LOG.error("Catalog replication stopped; this node keeps routing by its local catalog: {}", why);
         listener.stopped(why);
     }
 
@@ -123,10 +124,9 @@ final class CatalogReplica implements StateMachine {
     /** Others have agreed on something else than this node has applied. */
     void contradicted(long index) {
         if (alarm.isEmpty()) {
-            stop(
-                    "from entry " + index
-                            + " on, the others have another log: a node among them was set back to an earlier copy of its data. What is in"
-                            + " queues here can still be consumed; then delete this node's data directory, and have it join again");
+            stop("its log differs from the leader's from entry " + index
+                    + " on, because another node was restored from an older backup."
+                    + " Consume the messages in this node's queues, then delete its data directory and rejoin it");
         }
     }
 
@@ -139,9 +139,9 @@ final class CatalogReplica implements StateMachine {
             try {
                 apply(index, Entry.decode((byte[]) operation));
             } catch (IOException e) {
-                stop("the store has failed: " + e.getMessage());
+                stop("store failure: " + e.getMessage());
             } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-                stop("entry " + index + " of the log is none that this version knows: " + e.getMessage());
+                stop("cannot read log entry " + index + " (" + e.getMessage() + "): upgrade this node");
             }
         }
         return index;
@@ -150,8 +150,8 @@ final class CatalogReplica implements StateMachine {
     private void apply(long index, Entry entry) throws IOException {
         Entry.RingDigest known = entry.known();
         if (known != null && !rings.agree(known.index(), known.digest())) {
-            record(List.of(new Change.Diverged("its rings were others than the leader's at entry " + known.index()
-                    + " of the log: delete its data directory, and have it join again")));
+            record(List.of(new Change.Diverged("its rings diverged from the leader's at log entry " + known.index()
+                    + ": delete its data directory and rejoin it")));
             restoreRings();
             recorder.flush();
             stopIfDiverged();
@@ -161,7 +161,7 @@ final class CatalogReplica implements StateMachine {
         for (int i = 0; i < requests.size(); i++) {
             boolean isLast = i == requests.size() - 1;
             if (!applySteps(requests.get(i).steps(), index, isLast)) {
-                stop("the disk is full: make room, and start it again");
+                stop("the disk is full: free disk space and restart the node");
                 return;
             }
         }
@@ -224,7 +224,10 @@ final class CatalogReplica implements StateMachine {
         } catch (RefusedCommandException e) {
             outcome = new Outcome.Refused(e.index(), e.reason());
         } catch (RuntimeException e) { // Nothing has changed, and so it is on every node.
-            LOG.error("Nobody can decide {}", request.batch().commands(), e);
+            LOG.error(
+                    "Internal error while evaluating catalog commands {}",
+                    request.batch().commands(),
+                    e);
             outcome = new Outcome.Refused(0, new AmqpException(ReplyCode.INTERNAL_ERROR, "INTERNAL_ERROR"));
         }
         AmqpException failure = outcome.failure();
@@ -284,10 +287,10 @@ final class CatalogReplica implements StateMachine {
         try {
             record(List.of(new Change.MemberRemoved(self)));
             recorder.flush();
-            alarm = "it is no member of the cluster any more";
+            alarm = "it was removed from the cluster";
             listener.stopped(alarm);
         } catch (IOException e) {
-            stop("the store has failed: " + e.getMessage());
+            stop("store failure: " + e.getMessage());
         }
     }
 
@@ -301,14 +304,14 @@ final class CatalogReplica implements StateMachine {
     @Override
     public void takeSnapshot(long index, Consumer<Object> parts) {
         if (!alarm.isEmpty()) {
-            throw new IllegalStateException("what has stopped following the log has no snapshot of it: " + alarm);
+            throw new IllegalStateException("cannot take a snapshot, catalog replication has stopped: " + alarm);
         }
         try {
             record(List.of(new Change.LogApplied(index)));
             appliedIndex = index;
             recorder.flush(); // The engine forgets its entries, and this node must not need them.
         } catch (IOException e) {
-            stop("the store has failed: " + e.getMessage());
+            stop("store failure: " + e.getMessage());
             throw new IllegalStateException(e);
         }
         encode(machine.snapshot(), parts);
@@ -318,8 +321,7 @@ final class CatalogReplica implements StateMachine {
     static void encode(List<Change> changes, Consumer<Object> parts) {
         ByteBuf part = Unpooled.buffer();
         for (Change change : changes) {
-            byte[] bytes = ChangeCodec.encode(change);
-            part.writeInt(bytes.length).writeBytes(bytes);
+            Wire.writeBytes(part, ChangeCodec.encode(change));
             if (part.readableBytes() > PART_BYTES) {
                 parts.accept(ByteBufUtil.getBytes(part));
                 part.clear();
@@ -333,8 +335,8 @@ final class CatalogReplica implements StateMachine {
         for (Object part : parts) {
             ByteBuf in = Unpooled.wrappedBuffer((byte[]) part);
             while (in.isReadable()) {
-                Change change = ChangeCodec.decode(ByteBuffer.wrap(EngineCodec.readBytes(in)));
-                EngineCodec.require(change != null, "a change of an unknown kind");
+                Change change = ChangeCodec.decode(ByteBuffer.wrap(Wire.readBytes(in)));
+                Wire.require(change != null, "unknown change type");
                 changes.add(change);
             }
         }
@@ -350,9 +352,9 @@ final class CatalogReplica implements StateMachine {
         try {
             install(index, decode(parts));
         } catch (IOException e) {
-            stop("the store has failed: " + e.getMessage());
+            stop("store failure: " + e.getMessage());
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            stop("the snapshot at entry " + index + " is none that this version knows: " + e.getMessage());
+            stop("cannot read the snapshot at log entry " + index + " (" + e.getMessage() + "): upgrade this node");
         }
     }
 
@@ -363,7 +365,7 @@ final class CatalogReplica implements StateMachine {
         changes.add(new Change.LogApplied(index));
         for (int from = 0; from < changes.size(); from += DIFFERENCE_CHANGES) {
             if (!record(changes.subList(from, Math.min(from + DIFFERENCE_CHANGES, changes.size())))) {
-                stop("the disk is full: make room, and start it again");
+                stop("the disk is full: free disk space and restart the node");
                 return;
             }
         }

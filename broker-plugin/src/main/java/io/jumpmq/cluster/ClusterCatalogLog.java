@@ -10,15 +10,16 @@ import io.jumpmq.broker.catalog.UnlimitedDeliveries;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,14 +50,16 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     private static final String NO_MAJORITY = "this node cannot reach a majority of the cluster's nodes";
 
-    private static final String NO_LEADER = "this node cannot reach the one that leads the cluster: ask another node";
+    private static final String NO_LEADER = "this node cannot reach the cluster's leader: use another node";
 
     private static final String NO_ROOM_TO_FOLLOW =
-            "the disk of this node is full, and it lacks what the others have agreed on since: make room, or ask another node";
+            "this node's disk is full and its catalog is out of date: free disk space or use another node";
 
     private final Loop loop;
     private final Incarnation self;
     private final CatalogRecorder recorder;
+    private final Peers peers;
+    private final long propagationMillis;
     private final OwnRequests requests;
 
     /** What this node, as the leader, is going to append when the turn ends. */
@@ -66,7 +69,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private @Nullable Machine machine;
     private @Nullable CatalogReplica replica;
     private @Nullable Engine engine;
-    private @Nullable Others others;
+    private @Nullable AppliedWaits waits;
     /** The disk is full as long as it has no room for so much. */
     private long wantedBytes = ENTRY_BYTES;
 
@@ -77,24 +80,12 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private long digestMillis;
     private long toldDigest;
 
-    /** The other nodes. */
-    interface Others {
-        boolean isReachable(NodeId node);
-
-        /** Brings requests to the leader among them; they may get lost. */
-        void bring(NodeId leader, List<byte[]> requests);
-
-        /** See {@link io.jumpmq.broker.cluster.Cluster#awaitApplied}. */
-        CompletableFuture<List<String>> awaitApplied(long index, long millis);
-
-        /** See {@link AppliedWaits#propagation}. */
-        CompletableFuture<?> awaitPropagation(long index);
-    }
-
-    ClusterCatalogLog(Loop loop, Incarnation self, CatalogRecorder recorder) {
+    ClusterCatalogLog(Loop loop, Incarnation self, CatalogRecorder recorder, Peers peers, long propagationMillis) {
         this.loop = loop;
         this.self = self;
         this.recorder = recorder;
+        this.peers = peers;
+        this.propagationMillis = propagationMillis;
         this.requests = new OwnRequests(self);
     }
 
@@ -108,15 +99,15 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     }
 
     /** Begins to follow the log, from where the catalog has come to. */
-    void start(Others newOthers, Function<CatalogReplica, Engine> newEngine) {
+    void start(AppliedWaits newWaits, Function<CatalogReplica, Engine> newEngine) {
         CatalogReplica following = new CatalogReplica(
                 recorder,
                 Objects.requireNonNull(machine, "attached"),
                 this,
                 defect -> loop.atTurnEnd(() -> {
-                    throw new IllegalStateException("The catalog is half changed", defect);
+                    throw new IllegalStateException("Internal error: a catalog change was only partly applied", defect);
                 }));
-        others = newOthers;
+        waits = newWaits;
         replica = following;
         following.stopIfDiverged();
         engine = newEngine.apply(following);
@@ -147,6 +138,11 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return engine;
     }
 
+    /** The engine, if this node is the leader. */
+    @Nullable Engine leading() {
+        return engine != null && engine.isLeader() ? engine : null;
+    }
+
     long appliedIndex() {
         return replica == null ? catalog().cluster().appliedIndex() : replica.appliedIndex();
     }
@@ -171,6 +167,34 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
+    /** Proposes a command of the node itself. {@code awaited} is that of {@link Batch}. */
+    void propose(Command command, boolean awaited, Consumer<Outcome> answer) {
+        propose(new Batch(List.of(command), "", awaited, loop.wallMillis()), answer);
+    }
+
+    /** Proposes a command; the result fails with an {@link AmqpException} unless it is committed. */
+    CompletableFuture<Void> commit(Command command) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        propose(command, true, outcome -> complete(done, null, outcome.failure()));
+        return done;
+    }
+
+    /** Starts an asynchronous task on the catalog's loop. Any thread. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The caller receives the result.
+    <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> task) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        loop.submit(started -> started.get().whenComplete((value, failure) -> complete(result, value, failure)), task);
+        return result;
+    }
+
+    private static <T> void complete(CompletableFuture<T> future, @Nullable T value, @Nullable Throwable failure) {
+        if (failure == null) {
+            future.complete(value);
+        } else {
+            future.completeExceptionally(failure);
+        }
+    }
+
     /** In one request, if all nodes know such and nothing speaks against any of them; else the first alone. */
     @Override
     public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
@@ -188,18 +212,18 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // It is always completed.
     public void awaitOthers(Consumer<List<String>> behind) {
-        Objects.requireNonNull(others, "started")
-                .awaitApplied(appliedIndex(), OTHERS_MILLIS)
+        long index = appliedIndex();
+        onLoop(() -> Objects.requireNonNull(waits, "started").all(index, OTHERS_MILLIS))
                 .thenAccept(behind);
     }
 
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // It is always completed.
     public void awaitPropagation(Runnable then) {
-        if (others == null) {
+        if (waits == null) {
             then.run();
         } else { // In a turn of its own: the wait may end while an entry is being applied.
-            others.awaitPropagation(appliedIndex()).thenRun(() -> loop.submit(Runnable::run, then));
+            waits.propagation(appliedIndex(), propagationMillis).thenRun(() -> loop.submit(Runnable::run, then));
         }
     }
 
@@ -280,13 +304,13 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /** Why nothing can be agreed on now; null when it can, or perhaps soon. */
     @Nullable String whyNot() {
         if (!alarm().isEmpty()) {
-            return "this node does not follow the cluster's log any more: " + alarm();
+            return "catalog replication has stopped on this node: " + alarm();
         } else if (catalog().cluster().member(self.node()) == null) {
-            return "this node is no member of the cluster, or not yet";
+            return "this node has not joined the cluster yet, or was removed from it";
         } else if (isWithoutLeader()) {
             return whyWithoutLeader();
         }
-        return requests.isFull() ? "too many changes wait to be agreed on" : null;
+        return requests.isFull() ? "too many catalog changes are pending" : null;
     }
 
     @Override
@@ -301,18 +325,13 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     /** The others may have a leader whom this node alone does not reach. */
     private String whyWithoutLeader() {
-        Others by = others;
-        if (by == null || engine == null) {
-            return "this node does not take part in its cluster yet";
+        if (engine == null) {
+            return "this node is still starting";
         }
-        Collection<NodeId> voters = engine.voters();
-        long reached = voters.stream()
-                .filter(voter -> voter.equals(self.node()) || by.isReachable(voter))
-                .count();
-        return 2 * reached > voters.size() ? NO_LEADER : NO_MAJORITY;
+        return Voting.isMajority(engine.voters(), peers::isReachable) ? NO_LEADER : NO_MAJORITY;
     }
 
-    private @Nullable NodeId leader() {
+    @Nullable NodeId leader() {
         NodeId leader = engine == null ? null : engine.leader();
         if (leader != null) {
             leaderSeenMillis = loop.nowMillis();
@@ -350,13 +369,12 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /** Null: there is none now. */
     private @Nullable Consumer<List<byte[]>> wayToLeader() {
         NodeId leader = leader();
-        Others by = others;
-        if (leader == null || by == null) {
+        if (leader == null) {
             return null;
         } else if (leader.equals(self.node())) {
             return accepted::addAll;
         }
-        return by.isReachable(leader) ? due -> inGroups(due, group -> by.bring(leader, group)) : null;
+        return peers.isReachable(leader) ? due -> inGroups(due, group -> peers.send(leader, group)) : null;
     }
 
     private static void inGroups(List<byte[]> all, Consumer<List<byte[]>> each) {
@@ -383,9 +401,10 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
      */
     void accept(Incarnation origin, List<byte[]> wanted) {
         for (byte[] request : wanted) {
-            EngineCodec.require(Request.decode(request).origin().equals(origin), "a request of another node");
+            Wire.require(
+                    Request.decode(request).origin().equals(origin), "request forwarded on behalf of another node");
         }
-        if (engine != null && engine.isLeader()) {
+        if (leading() != null) {
             accepted.addAll(wanted);
             handSoon();
         }
@@ -423,12 +442,9 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     /** When rings have changed and nothing comes after that, an entry of its own has them compared. */
     private void compareRings() {
-        Engine leading = engine;
+        Engine leading = leading();
         CatalogReplica following = replica;
-        if (leading != null
-                && following != null
-                && leading.isLeader()
-                && leading.members().size() > 1) {
+        if (leading != null && following != null && leading.members().size() > 1) {
             Entry.RingDigest newest = following.newestDigest();
             boolean isUntold = newest != null && newest.index() > toldDigest;
             if (isUntold || (following.hasNewRings() && loop.nowMillis() - digestMillis >= DIGEST_MILLIS)) {
@@ -449,7 +465,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
             requests.refuse(new Outcome.NoQuorum(whyWithoutLeader()));
         }
         wasWithoutLeader = isWithoutLeader;
-        requests.giveUp(now - PATIENCE_MILLIS, new Outcome.Unknown("the cluster's nodes have not agreed in time"));
+        requests.giveUp(now - PATIENCE_MILLIS, new Outcome.Unknown("timed out waiting for a quorum"));
         Consumer<List<byte[]>> way = wayToLeader();
         if (way != null) {
             requests.repeat(now, way);

@@ -21,7 +21,6 @@ import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.persistence.RaftStore;
 import io.microraft.persistence.RestoredRaftState;
-import io.microraft.report.RaftGroupMembers;
 import io.microraft.report.RaftNodeReport;
 import io.microraft.statemachine.StateMachine;
 import io.microraft.transport.Transport;
@@ -268,10 +267,6 @@ final class Engine implements RaftNodeExecutor, Transport {
         return isRunning() && node.state().leaderState() != null;
     }
 
-    boolean isTransferring() {
-        return !transfer.isDone();
-    }
-
     /** Whether a change of members can be begun: the one before is committed, and the leader has committed something itself. */
     boolean isSettled() {
         return node.getStatus() == RaftNodeStatus.ACTIVE && transfer.isDone();
@@ -287,8 +282,11 @@ final class Engine implements RaftNodeExecutor, Transport {
     }
 
     Collection<NodeId> voters() {
-        RaftGroupMembers members = node.getEffectiveMembers();
-        return nodes(members.getVotingMembers());
+        return nodes(node.getEffectiveMembers().getVotingMembers());
+    }
+
+    boolean isVoter(NodeId member) {
+        return isRunning() && voters().contains(member);
     }
 
     private static Collection<NodeId> nodes(Collection<RaftEndpoint> endpoints) {
@@ -329,7 +327,7 @@ final class Engine implements RaftNodeExecutor, Transport {
         } catch (RaftNodeFatalException e) {
             node.failNode(e); // The engine has done so itself, unless the guard made the call that failed.
         } catch (RuntimeException | AssertionError e) {
-            LOG.warn("The consensus engine has failed to do something, and goes on", e);
+            LOG.warn("A Raft task failed; the node keeps running", e);
         }
     }
 

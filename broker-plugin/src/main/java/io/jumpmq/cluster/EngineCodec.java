@@ -1,6 +1,7 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Wire;
 import io.microraft.MembershipChangeMode;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.groupop.UpdateRaftGroupMembersOp;
@@ -19,12 +20,10 @@ import io.microraft.persistence.RaftStoreSerializer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -64,14 +63,8 @@ public final class EngineCodec implements RaftStoreSerializer {
 
     static <T> T whole(ByteBuf in, Function<ByteBuf, T> read) {
         T value = read.apply(in);
-        require(!in.isReadable(), "more bytes than expected");
+        Wire.require(!in.isReadable(), "unexpected trailing bytes");
         return value;
-    }
-
-    static void require(boolean condition, String otherwise) {
-        if (!condition) {
-            throw new IllegalArgumentException(otherwise);
-        }
     }
 
     @Override
@@ -115,31 +108,23 @@ public final class EngineCodec implements RaftStoreSerializer {
                     }
                 },
                 in -> new DefaultRaftTermPersistentStateOrBuilder()
-                        .setTerm(readCount(in))
+                        .setTerm(Wire.readCount(in))
                         .setVotedFor(in.readBoolean() ? readEndpoint(in) : null)
                         .build());
     }
 
     static void write(ByteBuf out, RaftEndpoint endpoint) {
-        UUID id = Voter.node(endpoint).value();
-        out.writeLong(id.getMostSignificantBits()).writeLong(id.getLeastSignificantBits());
+        Wire.writeUuid(out, Voter.node(endpoint).value());
     }
 
     static RaftEndpoint readEndpoint(ByteBuf in) {
         return new Voter(NodeId.of(in.readLong(), in.readLong()));
     }
 
-    /** A term, or a number of things. */
-    static int readCount(ByteBuf in) {
-        int count = in.readInt();
-        require(count >= 0, "a negative number");
-        return count;
-    }
-
     /** An index or a sequence number. */
     static long readIndex(ByteBuf in) {
         long index = in.readLong();
-        require(index >= 0, "a negative index");
+        Wire.require(index >= 0, "negative index");
         return index;
     }
 
@@ -150,7 +135,7 @@ public final class EngineCodec implements RaftStoreSerializer {
 
     static Set<RaftEndpoint> readEndpoints(ByteBuf in) {
         int count = in.readUnsignedByte();
-        require(count <= MAX_MEMBERS, "too many members");
+        Wire.require(count <= MAX_MEMBERS, "too many members");
         Set<RaftEndpoint> endpoints = new LinkedHashSet<>();
         for (int i = 0; i < count; i++) {
             endpoints.add(readEndpoint(in));
@@ -180,26 +165,26 @@ public final class EngineCodec implements RaftStoreSerializer {
             write(out, change.getMembers());
             write(out, change.getVotingMembers());
         } else {
-            write(out.writeByte(ENTRY_OF_CATALOG), (byte[]) entry.getOperation());
+            Wire.writeBytes(out.writeByte(ENTRY_OF_CATALOG), (byte[]) entry.getOperation());
         }
     }
 
     static LogEntry readEntry(ByteBuf in) {
         return new DefaultLogEntryOrBuilder()
                 .setIndex(readIndex(in))
-                .setTerm(readCount(in))
+                .setTerm(Wire.readCount(in))
                 .setOperation(
                         switch (in.readByte()) {
                             case CHANGE_OF_MEMBERS -> readChangeOfMembers(in);
-                            case ENTRY_OF_CATALOG -> readBytes(in);
-                            default -> throw new IllegalArgumentException("an entry of an unknown kind");
+                            case ENTRY_OF_CATALOG -> Wire.readBytes(in);
+                            default -> throw new IllegalArgumentException("unknown entry type");
                         })
                 .build();
     }
 
     private static UpdateRaftGroupMembersOp readChangeOfMembers(ByteBuf in) {
         int mode = in.readUnsignedByte();
-        require(mode < MODES.size(), "an unknown change of members");
+        Wire.require(mode < MODES.size(), "unknown membership change");
         return new DefaultUpdateRaftGroupMembersOpOrBuilder()
                 .setMode(MODES.get(mode))
                 .setEndpoint(readEndpoint(in))
@@ -208,54 +193,29 @@ public final class EngineCodec implements RaftStoreSerializer {
                 .build();
     }
 
-    static void write(ByteBuf out, List<LogEntry> entries) {
-        out.writeInt(entries.size());
-        entries.forEach(entry -> write(out, entry));
-    }
-
-    static List<LogEntry> readEntries(ByteBuf in) {
-        List<LogEntry> entries = new ArrayList<>();
-        for (int left = readCount(in); left > 0; left--) {
-            entries.add(readEntry(in));
-        }
-        return entries;
-    }
-
     static void write(ByteBuf out, SnapshotChunk chunk) {
         out.writeLong(chunk.getIndex())
                 .writeInt(chunk.getTerm())
                 .writeInt(chunk.getSnapshotChunkIndex())
                 .writeInt(chunk.getSnapshotChunkCount());
         write(out, chunk.getGroupMembersView());
-        write(out, (byte[]) chunk.getOperation());
+        Wire.writeBytes(out, (byte[]) chunk.getOperation());
     }
 
     static SnapshotChunk readChunk(ByteBuf in) {
         long index = readIndex(in);
-        int term = readCount(in);
-        int number = readCount(in);
-        int count = readCount(in);
-        require(number < count, "a part of a snapshot behind its last");
+        int term = Wire.readCount(in);
+        int number = Wire.readCount(in);
+        int count = Wire.readCount(in);
+        Wire.require(number < count, "snapshot chunk number out of range");
         return new DefaultSnapshotChunkOrBuilder()
                 .setIndex(index)
                 .setTerm(term)
                 .setSnapshotChunkIndex(number)
                 .setSnapshotChunkCount(count)
                 .setGroupMembersView(readMembersView(in))
-                .setOperation(readBytes(in))
+                .setOperation(Wire.readBytes(in))
                 .build();
-    }
-
-    static void write(ByteBuf out, byte[] bytes) {
-        out.writeInt(bytes.length).writeBytes(bytes);
-    }
-
-    static byte[] readBytes(ByteBuf in) {
-        int length = readCount(in);
-        require(length <= in.readableBytes(), "more bytes announced than there are");
-        byte[] bytes = new byte[length];
-        in.readBytes(bytes);
-        return bytes;
     }
 
     static void writeIfAny(ByteBuf out, @Nullable SnapshotChunk chunk) {

@@ -150,7 +150,7 @@ class EngineGuard {
                 && response.getExpectedNextIndex() == follower.nextIndex()
                 && follower.nextIndex() <= follower.matchIndex() + 1) {
             LOG.warn(
-                    "Node {} has lost entries of the log that it had, and gets them again. If its data directory is an earlier copy, see what docs/operations.md says of restoring",
+                    "Node {} has lost log entries that it had acknowledged; resending them. If it was restored from a backup, see 'Backup and restore' in docs/operations.md",
                     Voter.node(response.getSender()));
             follower.matchIndex(0);
         }

@@ -22,7 +22,7 @@ final class EngineLogHead {
             field.setAccessible(true);
             this.entries = (ArrayRingbuffer<?>) field.get(log);
         } catch (ReflectiveOperationException e) {
-            throw new LinkageError("this version of MicroRaft is not the one that JumpMQ was built with", e);
+            throw new LinkageError("incompatible MicroRaft version: use the one that JumpMQ was built with", e);
         }
         this.head = entries.headSequence();
     }

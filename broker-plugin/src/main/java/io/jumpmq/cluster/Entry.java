@@ -1,9 +1,9 @@
 package io.jumpmq.cluster;
 
+import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +30,7 @@ record Entry(@Nullable RingDigest known, boolean takesDigest, List<byte[]> reque
         if (known != null) {
             out.writeLong(known.index).writeLong(known.digest);
         }
-        out.writeInt(requests.size());
-        requests.forEach(request -> out.writeInt(request.length).writeBytes(request));
+        Wire.writeList(out, requests, Wire::writeBytes);
         return ByteBufUtil.getBytes(out);
     }
 
@@ -47,13 +46,9 @@ record Entry(@Nullable RingDigest known, boolean takesDigest, List<byte[]> reque
 
     private static Entry read(ByteBuf in) {
         int format = in.readUnsignedByte();
-        EngineCodec.require(format == FORMAT, "it has format " + format);
+        Wire.require(format == FORMAT, "unknown entry format " + format);
         boolean takesDigest = in.readBoolean();
         RingDigest known = in.readBoolean() ? new RingDigest(in.readLong(), in.readLong()) : null;
-        List<byte[]> requests = new ArrayList<>();
-        for (int left = EngineCodec.readCount(in); left > 0; left--) {
-            requests.add(EngineCodec.readBytes(in));
-        }
-        return new Entry(known, takesDigest, requests);
+        return new Entry(known, takesDigest, Wire.readList(in, Wire::readBytes));
     }
 }

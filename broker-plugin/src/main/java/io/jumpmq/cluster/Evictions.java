@@ -1,13 +1,11 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.NodeId;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +54,7 @@ final class Evictions {
             return;
         }
         ClusterRecord cluster = log.catalog().cluster();
-        List<Member> absent = reachesMajority(engine.voters())
+        List<Member> absent = Voting.isMajority(engine.voters(), isReachable)
                 ? cluster.members().stream()
                         .filter(member -> !isReachable.test(member.id()))
                         .toList()
@@ -67,10 +65,6 @@ final class Evictions {
                     .filter(member -> unreachableMillis.getOrDefault(member.id(), 0L) >= timeoutMillis)
                     .forEach(this::evict);
         }
-    }
-
-    private boolean reachesMajority(Collection<NodeId> voters) {
-        return 2 * voters.stream().filter(isReachable).count() > voters.size();
     }
 
     private void count(List<NodeId> absent) {
@@ -96,9 +90,7 @@ final class Evictions {
                 owners.size());
         inFlight += owners.size();
         for (ConnectionId owner : owners) {
-            log.propose(
-                    new CatalogLog.Batch(List.of(new Command.EvictConnection(owner)), "", false, loop.wallMillis()),
-                    outcome -> inFlight--);
+            log.propose(new Command.EvictConnection(owner), false, outcome -> inFlight--);
         }
     }
 }

@@ -2,56 +2,49 @@ package io.jumpmq.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
-import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.CommandCodec;
 import io.jumpmq.broker.cluster.Member;
-import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.value.AmqpException;
+import io.jumpmq.cluster.link.Rpc;
+import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What nodes ask each other about belonging together: to be let in, and to hand over. A node that is let in learns who the others are,
- * before its catalog can tell.
+ * Client and server of the membership requests: admission, leadership transfer, and whether a node has a cluster. The
+ * response to an admission lists the members, which the new node needs before its catalog has them.
  */
 final class Introductions {
     private static final int ADMIT = 1;
-    private static final int HAND_OVER = 2;
+    private static final int TRANSFER = 2;
     private static final int HAS_CLUSTER = 3;
 
-    private static final int WELCOME = 1;
+    private static final int OK = 1;
     private static final int REFUSED = 2;
 
-    private final Questions questions;
-    private final Loop loop;
+    private final Rpc rpc;
     private final ClusterCatalogLog log;
-    private final Function<NodeId, CompletableFuture<Void>> handOver;
+    private final Voting voting;
     private final Map<NodeId, Member> introduced = new ConcurrentHashMap<>();
     private volatile @Nullable UUID cluster;
     private boolean recovered;
 
-    /** @param handOver has another node lead, if this one does; on the catalog's loop */
-    Introductions(
-            Questions questions, Loop loop, ClusterCatalogLog log, Function<NodeId, CompletableFuture<Void>> handOver) {
-        this.questions = questions;
-        this.loop = loop;
+    /** @param rpc runs on the catalog's loop */
+    Introductions(Rpc rpc, ClusterCatalogLog log, Voting voting) {
+        this.rpc = rpc;
         this.log = log;
-        this.handOver = handOver;
-        questions.answer(Questions.Subject.MEMBERSHIP, this::answer);
+        this.voting = voting;
+        rpc.serve(Rpc.Subject.MEMBERSHIP, this::respond);
     }
 
     Collection<NodeId> members() {
@@ -73,116 +66,80 @@ final class Introductions {
     }
 
     CompletableFuture<Boolean> hasCluster(String host, int port) {
-        return questions
-                .ask(host, port, Questions.Subject.MEMBERSHIP, new byte[] {HAS_CLUSTER})
-                .thenApply(answer -> answered(answer).readBoolean());
+        return rpc.call(host, port, Rpc.Subject.MEMBERSHIP, new byte[] {HAS_CLUSTER})
+                .thenApply(response -> requireOk(response).readBoolean());
     }
 
-    /** Asks to be let in; completed with the founder of the cluster. */
-    CompletableFuture<NodeId> ask(String host, int port, Member self) {
-        byte[] command = CommandCodec.encode(new Command.AdmitMember(self, ClusterRecord.CATALOG_VERSION));
-        byte[] question = ByteBuffer.allocate(1 + command.length)
-                .put((byte) ADMIT)
-                .put(command)
-                .array();
-        return questions
-                .ask(host, port, Questions.Subject.MEMBERSHIP, question)
-                .thenApply(answer -> welcome(answered(answer)));
+    /** Completes with the founder of the cluster. */
+    CompletableFuture<NodeId> requestAdmission(String host, int port, Member self) {
+        return rpc.call(host, port, Rpc.Subject.MEMBERSHIP, message(ADMIT, MemberCodec.encode(self)))
+                .thenApply(response -> admitted(requireOk(response)));
     }
 
-    private NodeId welcome(ByteBuf in) {
-        UUID its = new UUID(in.readLong(), in.readLong());
-        NodeId founder = Voter.node(EngineCodec.readEndpoint(in));
+    private NodeId admitted(ByteBuf in) {
+        UUID id = new UUID(in.readLong(), in.readLong());
+        NodeId founder = NodeId.of(in.readLong(), in.readLong());
         MemberCodec.read(in).forEach(member -> introduced.put(member.id(), member));
-        cluster = its; // Others are known by now: they may be asked for.
+        cluster = id; // Last: other threads look up the members once this is set.
         return founder;
     }
 
-    CompletableFuture<Void> askToHandOver(NodeId leader, NodeId successor) {
-        ByteBuf question = Unpooled.buffer().writeByte(HAND_OVER);
-        EngineCodec.write(question, new Voter(successor));
-        return questions
-                .ask(leader, Questions.Subject.MEMBERSHIP, ByteBufUtil.getBytes(question))
-                .thenAccept(Introductions::answered);
+    static CompletableFuture<Void> requestTransfer(Rpc rpc, NodeId leader, NodeId successor) {
+        ByteBuf request = Wire.writeUuid(Unpooled.buffer().writeByte(TRANSFER), successor.value());
+        return rpc.call(leader, Rpc.Subject.MEMBERSHIP, ByteBufUtil.getBytes(request))
+                .thenAccept(Introductions::requireOk);
     }
 
-    private static ByteBuf answered(byte[] answer) {
-        ByteBuf in = Unpooled.wrappedBuffer(answer);
-        if (in.readByte() != WELCOME) {
+    private static ByteBuf requireOk(byte[] response) {
+        ByteBuf in = Unpooled.wrappedBuffer(response);
+        if (in.readByte() != OK) {
             throw new IllegalStateException(in.toString(UTF_8));
         }
         return in;
     }
 
-    // What is answered.
-
-    private CompletableFuture<byte[]> answer(byte[] question) {
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        loop.submit(
-                (ByteBuf in) -> {
-                    try {
-                        answer(in, answer);
-                    } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-                        answer.complete(refusal("the question is none that this version knows"));
-                    }
-                },
-                Unpooled.wrappedBuffer(question));
-        return answer;
-    }
-
-    private void answer(ByteBuf in, CompletableFuture<byte[]> answer) {
-        switch (in.readByte()) {
-            case ADMIT -> {
-                if (!(CommandCodec.decode(in.nioBuffer()) instanceof Command.AdmitMember command)) {
-                    throw new IllegalArgumentException("no member");
-                }
-                admit(command, answer);
-            }
-            case HAND_OVER -> handOver(Voter.node(EngineCodec.readEndpoint(in)), answer);
-            case HAS_CLUSTER -> answer.complete(recovered ? membership() : refusal("the node is starting"));
-            default -> throw new IllegalArgumentException("a question of an unknown kind");
+    private CompletableFuture<byte[]> respond(byte[] request) {
+        ByteBuf in = Unpooled.wrappedBuffer(request);
+        try {
+            return switch (in.readByte()) {
+                case ADMIT -> respond(log.commit(MemberCodec.decode(ByteBufUtil.getBytes(in))), this::welcome);
+                case TRANSFER ->
+                    respond(voting.transferTo(NodeId.of(in.readLong(), in.readLong())), () -> new byte[] {OK});
+                case HAS_CLUSTER ->
+                    CompletableFuture.completedFuture(recovered ? membership() : refusal("the node is starting"));
+                default -> throw new IllegalArgumentException("unknown request type");
+            };
+        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+            return CompletableFuture.completedFuture(refusal("this JumpMQ version does not support the request"));
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // Who asked is told.
-    private void handOver(NodeId successor, CompletableFuture<byte[]> answer) {
-        handOver.apply(successor)
-                .whenComplete((unused, failure) -> answer.complete(
-                        failure == null ? new byte[] {WELCOME} : refusal(String.valueOf(failure.getMessage()))));
-    }
-
-    private void admit(Command command, CompletableFuture<byte[]> answer) {
-        log.propose(new CatalogLog.Batch(List.of(command), "", true, loop.wallMillis()), outcome -> {
-            AmqpException failure = outcome.failure();
-            answer.complete(failure == null ? welcome() : refusal(String.valueOf(failure.getMessage())));
-        });
+    private static CompletableFuture<byte[]> respond(CompletableFuture<Void> done, Supplier<byte[]> success) {
+        return done.handle(
+                (unused, failure) -> failure == null ? success.get() : refusal(String.valueOf(failure.getMessage())));
     }
 
     private byte[] membership() {
         boolean hasCluster = log.engine() != null || log.catalog().cluster().founded() != null;
-        return new byte[] {WELCOME, (byte) (hasCluster ? 1 : 0)};
+        return new byte[] {OK, (byte) (hasCluster ? 1 : 0)};
     }
 
     private byte[] welcome() {
         ClusterRecord cluster = log.catalog().cluster();
         Change.ClusterFounded founded = cluster.founded();
         if (founded == null) {
-            return refusal("this node belongs to no cluster");
+            return refusal("this node is not in a cluster");
         }
-        ByteBuf out = Unpooled.buffer()
-                .writeByte(WELCOME)
-                .writeLong(founded.id().getMostSignificantBits())
-                .writeLong(founded.id().getLeastSignificantBits());
-        EngineCodec.write(out, new Voter(founded.founder()));
-        MemberCodec.write(out, cluster.members());
+        ByteBuf out = Wire.writeUuid(Unpooled.buffer().writeByte(OK), founded.id());
+        MemberCodec.write(Wire.writeUuid(out, founded.founder().value()), cluster.members());
         return ByteBufUtil.getBytes(out);
     }
 
-    private static byte[] refusal(String why) {
-        byte[] text = why.getBytes(UTF_8);
-        return ByteBuffer.allocate(1 + text.length)
-                .put((byte) REFUSED)
-                .put(text)
-                .array();
+    private static byte[] refusal(String reason) {
+        return message(REFUSED, reason.getBytes(UTF_8));
+    }
+
+    private static byte[] message(int type, byte[] body) {
+        return ByteBuffer.allocate(1 + body.length).put((byte) type).put(body).array();
     }
 }

@@ -1,9 +1,8 @@
 package io.jumpmq.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.Load;
 import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -40,15 +39,15 @@ final class LoadCodec {
     private static void write(ByteBuf out, Map<String, Integer> counts) {
         out.writeInt(counts.size());
         counts.forEach((name, count) -> {
-            EngineCodec.write(out, name.getBytes(UTF_8));
+            Wire.writeString(out, name);
             out.writeInt(count);
         });
     }
 
     private static Map<String, Integer> readCounts(ByteBuf in) {
         Map<String, Integer> counts = new HashMap<>();
-        for (int left = EngineCodec.readCount(in); left > 0; left--) {
-            counts.put(new String(EngineCodec.readBytes(in), UTF_8), EngineCodec.readCount(in));
+        for (int left = Wire.readCount(in); left > 0; left--) {
+            counts.put(Wire.readString(in), Wire.readCount(in));
         }
         return counts;
     }

@@ -1,7 +1,6 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.loop.Loop;
@@ -70,9 +69,7 @@ final class LocalOwners {
                 .toList();
         inFlight = closed.size();
         for (ConnectionId owner : closed) {
-            log.propose(
-                    new CatalogLog.Batch(List.of(new Command.ReleaseConnection(owner)), "", false, loop.wallMillis()),
-                    outcome -> inFlight--);
+            log.propose(new Command.ReleaseConnection(owner), false, outcome -> inFlight--);
         }
     }
 }

@@ -4,30 +4,32 @@ import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.CommandCodec;
 import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** A list of members in a question or an answer: each is written as the command that would admit it. */
+/** Members in requests and responses. Each is encoded as the command that would admit it. */
 final class MemberCodec {
     private MemberCodec() {}
 
-    static void write(ByteBuf out, Collection<Member> members) {
-        out.writeInt(members.size());
-        for (Member member : members) {
-            EngineCodec.write(out, CommandCodec.encode(new Command.AdmitMember(member, ClusterRecord.CATALOG_VERSION)));
+    static byte[] encode(Member member) {
+        return CommandCodec.encode(new Command.AdmitMember(member, ClusterRecord.CATALOG_VERSION));
+    }
+
+    static Command.AdmitMember decode(byte[] bytes) {
+        if (CommandCodec.decode(ByteBuffer.wrap(bytes)) instanceof Command.AdmitMember command) {
+            return command;
         }
+        throw new IllegalArgumentException("expected a member");
+    }
+
+    static void write(ByteBuf out, Collection<Member> members) {
+        Wire.writeList(out, members, (to, member) -> Wire.writeBytes(to, encode(member)));
     }
 
     static List<Member> read(ByteBuf in) {
-        List<Member> members = new ArrayList<>();
-        for (int left = EngineCodec.readCount(in); left > 0; left--) {
-            if (CommandCodec.decode(ByteBuffer.wrap(EngineCodec.readBytes(in))) instanceof Command.AdmitMember one) {
-                members.add(one.member());
-            }
-        }
-        return members;
+        return Wire.readList(in, from -> decode(Wire.readBytes(from)).member());
     }
 }

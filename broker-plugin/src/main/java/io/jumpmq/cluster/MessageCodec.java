@@ -1,9 +1,10 @@
 package io.jumpmq.cluster;
 
-import static io.jumpmq.cluster.EngineCodec.readCount;
 import static io.jumpmq.cluster.EngineCodec.readIndex;
 import static io.jumpmq.cluster.EngineCodec.write;
+import static io.jumpmq.cluster.link.Wire.readCount;
 
+import io.jumpmq.cluster.link.Wire;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.impl.message.DefaultAppendEntriesFailureResponseOrBuilder;
 import io.microraft.model.impl.message.DefaultAppendEntriesRequestOrBuilder;
@@ -54,7 +55,7 @@ final class MessageCodec {
                     .writeLong(request.getCommitIndex())
                     .writeLong(request.getQuerySequenceNumber())
                     .writeLong(request.getFlowControlSequenceNumber());
-            write(out, request.getLogEntries());
+            Wire.writeList(out, request.getLogEntries(), EngineCodec::write);
         } else if (message instanceof AppendEntriesSuccessResponse response) {
             begin(out, APPENDED, message)
                     .writeLong(response.getLastLogIndex())
@@ -172,7 +173,7 @@ final class MessageCodec {
                         .setCommitIndex(readIndex(in))
                         .setQuerySequenceNumber(readIndex(in))
                         .setFlowControlSequenceNumber(readIndex(in))
-                        .setLogEntries(EngineCodec.readEntries(in))
+                        .setLogEntries(Wire.readList(in, EngineCodec::readEntry))
                         .build();
             case APPENDED ->
                 new DefaultAppendEntriesSuccessResponseOrBuilder()
@@ -217,7 +218,7 @@ final class MessageCodec {
                         .setQuerySequenceNumber(readIndex(in))
                         .setFlowControlSequenceNumber(readIndex(in))
                         .build();
-            default -> throw new IllegalArgumentException("a message of an unknown kind");
+            default -> throw new IllegalArgumentException("unknown message type");
         };
     }
 }

@@ -1,20 +1,17 @@
 package io.jumpmq.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.Load;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Fragments;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.Links;
+import io.jumpmq.cluster.link.Wire;
 import io.microraft.model.message.RaftMessage;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +29,7 @@ final class Peers {
 
     private static final int ENGINE = 1;
     private static final int REQUESTS = 2;
-    private static final int POSITION = 3;
+    private static final int STATUS = 3;
     private static final int AWAIT = 4;
     private static final int FORGOTTEN = 5;
 
@@ -43,7 +40,7 @@ final class Peers {
         /** Requests of another node, for whoever leads. */
         void requests(Incarnation origin, List<byte[]> requests);
 
-        void position(Incarnation node, Position position);
+        void status(Incarnation node, Status status);
 
         /** A node wants to be told when this one has applied the log up to there. */
         void awaits(NodeId node, long index);
@@ -62,29 +59,22 @@ final class Peers {
      * @param alarm why it does not follow the log any more; empty: it does
      * @param load what it has that counts everywhere
      */
-    record Position(long appliedIndex, String alarm, Load load) {}
+    record Status(long appliedIndex, String alarm, Load load) {}
 
+    private final NodeId self;
     private final Links links;
     private final Loop loop;
     private final Listener listener;
     private final Map<NodeId, Outgoing> peers = new HashMap<>();
     private final Map<NodeId, Incoming> callers = new HashMap<>();
+    private boolean isClosed;
 
-    Peers(Links links, Loop loop, Listener listener) {
+    Peers(NodeId self, Links links, Loop loop, Listener listener) {
+        this.self = self;
         this.links = links;
         this.loop = loop;
         this.listener = listener;
-        links.serve(Links.Service.CONSENSUS, new LaneAcceptor() {
-            @Override
-            public Loop loop(int index) {
-                return loop;
-            }
-
-            @Override
-            public LaneHandler accept(Incarnation peer, Loop on) {
-                return new Incoming(peer.node());
-            }
-        });
+        links.serve(Links.Service.CONSENSUS, new LaneAcceptor(List.of(loop), (peer, on) -> new Incoming(peer.node())));
     }
 
     /** From now on, these are the others. */
@@ -93,7 +83,7 @@ final class Peers {
             if (!others.contains(gone)) {
                 Outgoing lane = peers.remove(gone);
                 if (lane != null) {
-                    lane.close("the node belongs to the cluster no more");
+                    lane.close("the node is no longer a cluster member");
                 }
             }
         }
@@ -112,74 +102,67 @@ final class Peers {
     }
 
     void close() {
+        isClosed = true;
         follow(List.of());
     }
 
-    /** Whether a node can be reached, as far as anybody knows. */
+    boolean isClosed() {
+        return isClosed;
+    }
+
+    /** Whether a node is this one or has a lane to it. */
     boolean isReachable(NodeId node) {
-        return lane(node) != null;
+        return node.equals(self) || lane(node) != null;
     }
 
     void send(NodeId to, RaftMessage message) {
-        ByteBuf out = Unpooled.buffer().writeByte(ENGINE);
+        ByteBuf out = Fragments.newMessage().writeByte(ENGINE);
         MessageCodec.encode(out, message);
         send(to, out);
     }
 
-    /** Whether they are on their way. */
-    boolean send(NodeId to, List<byte[]> requests) {
-        ByteBuf out = Unpooled.buffer().writeByte(REQUESTS).writeInt(requests.size());
-        requests.forEach(request -> out.writeInt(request.length).writeBytes(request));
-        return send(to, out);
+    void send(NodeId to, List<byte[]> requests) {
+        ByteBuf out = Fragments.newMessage().writeByte(REQUESTS);
+        Wire.writeList(out, requests, Wire::writeBytes);
+        send(to, out);
     }
 
-    void send(NodeId to, Position position) {
-        ByteBuf out = Unpooled.buffer().writeByte(POSITION).writeLong(position.appliedIndex);
-        EngineCodec.write(out, position.alarm.getBytes(UTF_8));
-        LoadCodec.write(out, position.load);
+    void send(NodeId to, Status status) {
+        ByteBuf out = Fragments.newMessage().writeByte(STATUS).writeLong(status.appliedIndex);
+        Wire.writeString(out, status.alarm);
+        LoadCodec.write(out, status.load);
         send(to, out);
     }
 
     void await(NodeId node, long index) {
-        send(node, Unpooled.buffer().writeByte(AWAIT).writeLong(index));
+        send(node, Fragments.newMessage().writeByte(AWAIT).writeLong(index));
     }
 
     void tellForgotten(NodeId node, long index) {
-        send(node, Unpooled.buffer().writeByte(FORGOTTEN).writeLong(index));
+        send(node, Fragments.newMessage().writeByte(FORGOTTEN).writeLong(index));
     }
 
-    private boolean send(NodeId to, ByteBuf message) {
+    private void send(NodeId to, ByteBuf message) {
         Lane lane = lane(to);
-        if (lane == null || !lane.isWritable()) {
-            return false;
+        if (lane != null && lane.isWritable()) {
+            Fragments.send(lane, message);
         }
-        Pieces.send(lane, ByteBufUtil.getBytes(message));
-        return true;
     }
 
     private void read(Incarnation from, ByteBuf in) {
         switch (in.readByte()) {
             case ENGINE -> listener.engine(MessageCodec.decode(in, new Voter(from.node())));
-            case REQUESTS -> {
-                List<byte[]> requests = new ArrayList<>();
-                for (int left = EngineCodec.readCount(in); left > 0; left--) {
-                    requests.add(EngineCodec.readBytes(in));
-                }
-                listener.requests(from, requests);
-            }
-            case POSITION ->
-                listener.position(
-                        from,
-                        new Position(in.readLong(), new String(EngineCodec.readBytes(in), UTF_8), LoadCodec.read(in)));
+            case REQUESTS -> listener.requests(from, Wire.readList(in, Wire::readBytes));
+            case STATUS -> listener.status(from, new Status(in.readLong(), Wire.readString(in), LoadCodec.read(in)));
             case AWAIT -> listener.awaits(from.node(), in.readLong());
             case FORGOTTEN -> listener.forgotten(in.readLong());
-            default -> throw new IllegalArgumentException("a message of an unknown kind");
+            default -> throw new IllegalArgumentException("unknown message type");
         }
     }
 
     /** One end of a lane, whoever has opened it. */
     private class End implements LaneHandler {
-        private final Pieces pieces = new Pieces(MAX_BYTES);
+        private final Fragments fragments = new Fragments(MAX_BYTES);
 
         @Nullable Lane open;
 
@@ -191,9 +174,9 @@ final class Peers {
 
         @Override
         public void received(ByteBuf message) {
-            byte[] whole = pieces.add(message);
+            ByteBuf whole = fragments.receive(message);
             if (whole != null && open != null) {
-                read(open.peer(), Unpooled.wrappedBuffer(whole));
+                read(open.peer(), whole);
             }
         }
 
@@ -218,7 +201,7 @@ final class Peers {
         public void opened(Lane lane) {
             super.opened(lane);
             if (closed) {
-                lane.close("not wanted any more");
+                lane.close("the lane is no longer needed");
             }
         }
 

@@ -1,19 +1,17 @@
 package io.jumpmq.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.CommandCodec;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 
 /**
  * A batch that a node wants decided. It may come several times, by several leaders; its id tells that it is the same.
@@ -41,25 +39,18 @@ record Request(Incarnation origin, long number, long floor, CatalogLog.Batch bat
 
     byte[] encode() {
         ByteBuf out = Unpooled.buffer();
-        UUID node = origin.node().value();
-        out.writeLong(node.getMostSignificantBits())
-                .writeLong(node.getLeastSignificantBits())
+        Wire.writeUuid(out, origin.node().value())
                 .writeLong(origin.number())
                 .writeLong(number)
                 .writeLong(floor)
                 .writeLong(batch.atMillis())
                 .writeBoolean(batch.awaited());
-        write(out, batch.user().getBytes(UTF_8));
-        out.writeInt(batch.commands().size());
-        batch.commands().forEach(command -> write(out, CommandCodec.encode(command)));
+        Wire.writeString(out, batch.user());
+        Wire.writeList(out, batch.commands(), (to, command) -> Wire.writeBytes(to, CommandCodec.encode(command)));
         if (isSequence) {
             out.writeBoolean(true); // Where older versions expect the end, and refuse it.
         }
         return ByteBufUtil.getBytes(out);
-    }
-
-    private static void write(ByteBuf out, byte[] bytes) {
-        out.writeInt(bytes.length).writeBytes(bytes);
     }
 
     /**
@@ -78,16 +69,17 @@ record Request(Incarnation origin, long number, long floor, CatalogLog.Batch bat
         long floor = in.readLong();
         long atMillis = in.readLong();
         boolean awaited = in.readBoolean();
-        String user = new String(EngineCodec.readBytes(in), UTF_8);
-        List<Command> commands = new ArrayList<>();
-        for (int left = EngineCodec.readCount(in); left > 0; left--) {
-            Command command = CommandCodec.decode(ByteBuffer.wrap(EngineCodec.readBytes(in)));
-            if (command == null) {
-                throw new IllegalArgumentException("a command of an unknown kind");
-            }
-            commands.add(command);
-        }
+        String user = Wire.readString(in);
+        List<Command> commands = Wire.readList(in, Request::readCommand);
         boolean isSequence = in.isReadable() && in.readBoolean();
         return new Request(origin, number, floor, new CatalogLog.Batch(commands, user, awaited, atMillis), isSequence);
+    }
+
+    private static Command readCommand(ByteBuf in) {
+        Command command = CommandCodec.decode(ByteBuffer.wrap(Wire.readBytes(in)));
+        if (command == null) {
+            throw new IllegalArgumentException("unknown command type");
+        }
+        return command;
     }
 }

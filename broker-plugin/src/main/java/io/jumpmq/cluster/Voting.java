@@ -1,77 +1,124 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.NoQuorumException;
 import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import io.microraft.MembershipChangeMode;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who takes part in agreeing, and who has a vote: 1, 3 or 5 nodes, for an even number survives no more failures than the odd one below it.
- * The others learn. The leader brings that about one step at a time, by what the catalog says of members.
+ * The leader's control of the Raft group. It adds the catalog's members as learners and promotes them, one step at a
+ * time, until 1, 3 or 5 vote: an even number tolerates no more failures than the odd one below it. On the catalog's loop.
  */
 final class Voting {
-    static final int MAX_VOTERS = Cluster.MAX_VOTERS;
+    /** The engine's limit. */
+    private static final int MAX_LEARNERS = ClusterRecord.MAX_MEMBERS - Cluster.MAX_VOTERS;
 
-    /** The engine takes no more. */
-    static final int MAX_LEARNERS = ClusterRecord.MAX_MEMBERS - MAX_VOTERS;
+    /** The maximum lag, in log entries, for promoting a learner. */
+    private static final long MAX_LAG = 200;
 
-    /** What is to be changed next. */
-    record Step(NodeId node, MembershipChangeMode mode) {}
+    private final NodeId self;
+    private final ClusterCatalogLog log;
+    private final Peers peers;
+    private final PeerStatus status;
 
-    private Voting() {}
-
-    /**
-     * The next step; null when all is as it should be, or has to wait.
-     *
-     * @param self the leader, who is never removed: it hands over first
-     * @param members of the cluster
-     * @param taking who takes part
-     * @param voters who of them has a vote
-     * @param isReady whether a node has caught up and can be reached
-     */
-    static @Nullable Step next(
-            NodeId self,
-            Collection<NodeId> members,
-            Collection<NodeId> taking,
-            Collection<NodeId> voters,
-            Predicate<NodeId> isReady) {
-        for (NodeId node : inOrder(taking)) {
-            if (!members.contains(node) && !node.equals(self)) {
-                return new Step(node, MembershipChangeMode.REMOVE_MEMBER);
-            }
-        }
-        List<NodeId> ready = inOrder(taking).stream()
-                .filter(node -> !voters.contains(node) && isReady.test(node))
-                .toList();
-        int wanted = voters.size() % 2 == 0 ? 1 : 2; // Even numbers are passed through, not stayed at.
-        if (ready.size() >= wanted && voters.size() + wanted <= MAX_VOTERS) {
-            return new Step(ready.get(0), MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER);
-        }
-        for (NodeId node : inOrder(members)) {
-            if (!taking.contains(node) && taking.size() - voters.size() < MAX_LEARNERS) {
-                return new Step(node, MembershipChangeMode.ADD_LEARNER);
-            }
-        }
-        return null;
+    Voting(NodeId self, ClusterCatalogLog log, Peers peers, PeerStatus status) {
+        this.self = self;
+        this.log = log;
+        this.peers = peers;
+        this.status = status;
     }
 
-    /** Why the others would have no majority without this node; null: they would have one. */
+    /** Takes the next step, if this node leads. A leader that was removed or has a full disk transfers leadership. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The next tick retries.
+    void tick() {
+        Engine engine = log.leading();
+        List<NodeId> members = sorted(
+                log.catalog().cluster().members().stream().map(Member::id).toList());
+        if (engine == null || !engine.isSettled() || members.isEmpty()) {
+            return;
+        }
+        boolean isRemoved = !members.contains(self);
+        Optional<NodeId> successor = isRemoved || log.isDiskFull() ? successor() : Optional.empty();
+        if (successor.isPresent()) {
+            engine.transferTo(successor.get());
+        } else if (!isRemoved) {
+            changeGroup(engine, members);
+        }
+    }
+
+    private void changeGroup(Engine engine, List<NodeId> members) {
+        List<NodeId> group = sorted(engine.members());
+        Collection<NodeId> voters = engine.voters();
+        List<NodeId> removed =
+                group.stream().filter(node -> !members.contains(node)).toList();
+        List<NodeId> added =
+                members.stream().filter(node -> !group.contains(node)).toList();
+        List<NodeId> ready = group.stream()
+                .filter(node -> !voters.contains(node) && hasCaughtUp(engine, node))
+                .toList();
+        int wanted = voters.size() % 2 == 0 ? 1 : 2; // An even number of voters is only a transition.
+        if (!removed.isEmpty()) {
+            engine.change(removed.get(0), MembershipChangeMode.REMOVE_MEMBER);
+        } else if (ready.size() >= wanted && voters.size() + wanted <= Cluster.MAX_VOTERS) {
+            engine.change(ready.get(0), MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER);
+        } else if (!added.isEmpty() && group.size() - voters.size() < MAX_LEARNERS) {
+            engine.change(added.get(0), MembershipChangeMode.ADD_LEARNER);
+        }
+    }
+
+    /** A node without any entry has not caught up, however short the log is. */
+    private boolean hasCaughtUp(Engine engine, NodeId node) {
+        long index = engine.matchIndex(node);
+        return peers.isReachable(node) && index > 0 && index > engine.commitIndex() - MAX_LAG;
+    }
+
+    /** The healthy voter with the longest log; empty if there is none or this node does not lead. */
+    Optional<NodeId> successor() {
+        return Optional.ofNullable(log.leading())
+                .flatMap(engine -> engine.voters().stream()
+                        .filter(voter -> !voter.equals(self)
+                                && peers.isReachable(voter)
+                                && status.alarm(voter).isEmpty())
+                        .max(Comparator.comparingLong(engine::matchIndex)));
+    }
+
+    /** Transfers leadership from this node to another voter. */
+    CompletableFuture<Void> transferTo(NodeId successor) {
+        Engine engine = log.leading();
+        if (engine == null) {
+            return CompletableFuture.failedFuture(new NoQuorumException("this node is no longer the leader"));
+        } else if (!engine.isVoter(successor)) {
+            return CompletableFuture.failedFuture(
+                    new IllegalArgumentException("node " + successor + " is not a voter, so it cannot lead"));
+        }
+        return engine.transferTo(successor).thenApply(unused -> null);
+    }
+
+    static boolean isMajority(Collection<NodeId> voters, Predicate<NodeId> counts) {
+        return 2 * voters.stream().filter(counts).count() > voters.size();
+    }
+
+    /** Why the remaining nodes would have no majority without this node; null: they would have one. */
     static @Nullable String whyNeeded(NodeId node, List<MemberState> members) {
         if (members.size() == 1) {
-            return "it is the last one of its cluster. Just stop it";
+            return "it is the cluster's last member. Stop it instead";
         }
         List<MemberState> voters = members.stream()
                 .filter(state -> state.role() != MemberState.Role.LEARNER)
                 .filter(state -> !state.member().id().equals(node))
                 .toList();
         if (voters.isEmpty()) {
-            return "no other node has a vote. Have the others leave instead, or let nodes join until three have one";
+            return "it is the only voter. Remove the other nodes instead, or add nodes until three are voters";
         }
         List<String> down = voters.stream()
                 .filter(state -> !state.isReachable())
@@ -79,10 +126,10 @@ final class Voting {
                 .toList();
         return 2 * down.size() < voters.size()
                 ? null
-                : "the others would have no majority. First start or forget " + String.join(", ", down);
+                : "the remaining nodes would have no majority. First start or forget " + String.join(", ", down);
     }
 
-    private static List<NodeId> inOrder(Collection<NodeId> nodes) {
+    private static List<NodeId> sorted(Collection<NodeId> nodes) {
         return nodes.stream().sorted(Comparator.comparing(NodeId::value)).toList();
     }
 }

@@ -58,7 +58,7 @@ class AbsentNodeTest {
         second = cluster.nodes().get(1);
         third = cluster.nodes().get(2);
         cluster.await("all nodes have started", 20_000, () -> second.hasBegun() && third.hasBegun());
-        third.cluster().watch(clients);
+        third.clusterNode().watch(clients);
         owner = connect(1);
         ConnectionId other = connect(2);
         run(third, exchange("ring", "x-consistent-hash", true, other));
@@ -199,7 +199,7 @@ class AbsentNodeTest {
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
         Loop loop = leader.broker().broker().catalogLoop();
         Evictions evictions = new Evictions(
-                loop, (ClusterCatalogLog) leader.cluster().log(), node -> !node.equals(third.id()), timeoutMillis);
+                loop, (ClusterCatalogLog) leader.clusterNode().log(), node -> !node.equals(third.id()), timeoutMillis);
         return () -> {
             leader.broker().execute(loop, () -> loop.run(evictions::update));
             cluster.run(1_000);
@@ -231,7 +231,7 @@ class AbsentNodeTest {
         cluster.nodes()
                 .forEach(
                         node -> catalog(node).apply(new Change.CatalogVersionRaised(ClusterRecord.NODE_LIFECYCLE - 1)));
-        await(third.cluster().releaseTransientQueues());
+        await(third.clusterNode().releaseTransientQueues());
         third.crash();
         cluster.run(30_000);
         assertThat(queues(first)).containsExactly("durable", "exclusive", "transient");
@@ -248,7 +248,7 @@ class AbsentNodeTest {
 
     @Test
     void aStopFreesTheNamesOfTransientQueues() {
-        await(third.cluster().releaseTransientQueues());
+        await(third.clusterNode().releaseTransientQueues());
         third.crash();
         cluster.run(3_000);
         assertThat(queues(first)).containsExactly("durable");

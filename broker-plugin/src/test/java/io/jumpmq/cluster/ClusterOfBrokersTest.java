@@ -232,7 +232,7 @@ class ClusterOfBrokersTest {
         assertThat(cluster.leader()).isEqualTo(leader);
         CompletableFuture<?> refused = declare(other, "q", FieldTable.EMPTY);
         cluster.run(20);
-        assertThatThrownBy(refused::join).hasMessageContaining("cannot reach the one that leads the cluster");
+        assertThatThrownBy(refused::join).hasMessageContaining("cannot reach the cluster's leader");
     }
 
     @Test
@@ -249,7 +249,7 @@ class ClusterOfBrokersTest {
         CompletableFuture<?> refused = broker.administer(List.of(new Command.DeleteQueue("/", "q1", id)));
         CompletableFuture<?> known = declare(full, "q1", FieldTable.EMPTY);
         cluster.run(20);
-        assertThatThrownBy(refused::join).hasMessageContaining("ask another node");
+        assertThatThrownBy(refused::join).hasMessageContaining("use another node");
         assertThat(known).isCompleted();
 
         full.room(Long.MAX_VALUE / 2);
@@ -283,9 +283,9 @@ class ClusterOfBrokersTest {
         assertThat(ring(second).bucketCount()).isEqualTo(50);
         assertThat(first.cluster().members())
                 .filteredOn(member -> member.member().name().equals("n3"))
-                .allMatch(member -> member.alarms().get(0).contains("its rings were others than the leader's"));
+                .allMatch(member -> member.alarms().get(0).contains("its rings diverged from the leader's"));
         assertThatThrownBy(() -> await(declare(third, "q", FieldTable.EMPTY)))
-                .hasMessageContaining("does not follow the cluster's log any more");
+                .hasMessageContaining("catalog replication has stopped");
 
         third.crash();
         cluster.start(third);
@@ -293,7 +293,7 @@ class ClusterOfBrokersTest {
         assertThat(ring(third).bucketCount()).isEqualTo(agreed.bucketCount());
         assertThatThrownBy(() -> await(declare(third, "q", FieldTable.EMPTY)))
                 .as("a restart does not end the alarm")
-                .hasMessageContaining("its rings were others than the leader's");
+                .hasMessageContaining("its rings diverged from the leader's");
     }
 
     private static RingState<RingMember> ring(ClusteredNode node) {
@@ -331,11 +331,11 @@ class ClusterOfBrokersTest {
         third.crash();
         forget(third, id);
         cluster.start(third);
-        cluster.await("it knows", 5_000, () -> third.cluster().forgotten().isDone());
+        cluster.await("it knows", 5_000, () -> third.clusterNode().forgotten().isDone());
         assertThat(third.broker().broker().catalog().cluster().member(id))
                 .as("its next start knows, too")
                 .isNull();
-        assertThat(first.cluster().forgotten()).isNotDone();
+        assertThat(first.clusterNode().forgotten()).isNotDone();
     }
 
     @Test
@@ -344,12 +344,12 @@ class ClusterOfBrokersTest {
         cluster.run(6_000);
         forget(third, third.cluster().self());
         cluster.run(2_000);
-        assertThat(third.cluster().forgotten()).isNotDone();
+        assertThat(third.clusterNode().forgotten()).isNotDone();
         heal();
-        cluster.await("it knows", 10_000, () -> third.cluster().forgotten().isDone());
-        assertThat(((ClusterCatalogLog) third.cluster().log()).alarm())
+        cluster.await("it knows", 10_000, () -> third.clusterNode().forgotten().isDone());
+        assertThat(((ClusterCatalogLog) third.clusterNode().log()).alarm())
                 .as("why it applies no entry that is still on its way")
-                .contains("no member");
+                .contains("removed from the cluster");
     }
 
     @Test
@@ -358,14 +358,14 @@ class ClusterOfBrokersTest {
         second.crash();
         forget(second, gone);
         cluster.run(1_000);
-        assertThat(List.of(first, third)).allMatch(node -> node.cluster().member(gone) == null);
+        assertThat(List.of(first, third)).allMatch(node -> node.clusterNode().member(gone) == null);
     }
 
     @Test
     void whoeverLeavesIsNotToldThatItWasForgotten() {
         await(third.cluster().forget(third.cluster().self()));
         cluster.run(3_000);
-        assertThat(third.cluster().forgotten()).isNotDone();
+        assertThat(third.clusterNode().forgotten()).isNotDone();
     }
 
     @Test
@@ -402,7 +402,7 @@ class ClusterOfBrokersTest {
         }
         assertThatThrownBy(nodes.get(0).cluster().forget(nodes.get(0).id())::join)
                 .hasCauseInstanceOf(AmqpException.class)
-                .hasMessageContaining("last one");
+                .hasMessageContaining("last member");
     }
 
     @Test
@@ -419,7 +419,7 @@ class ClusterOfBrokersTest {
         third.crash();
         cluster.run(8_000);
         assertThatThrownBy(() -> await(second.cluster().forget(second.cluster().self())))
-                .hasMessageContaining("the others would have no majority");
+                .hasMessageContaining("the remaining nodes would have no majority");
         await(declare(first, "q", FieldTable.EMPTY));
     }
 
@@ -430,9 +430,10 @@ class ClusterOfBrokersTest {
         first.crash();
         for (int i = 0; i < 100; i++) {
             cluster.run(100);
-            assertThat(List.of(second, third)).noneMatch(node -> node.cluster().isInMinority());
+            assertThat(List.of(second, third))
+                    .noneMatch(node -> node.clusterNode().isInMinority());
         }
         second.crash();
-        cluster.await("one of three is one", 15_000, () -> third.cluster().isInMinority());
+        cluster.await("one of three is one", 15_000, () -> third.clusterNode().isInMinority());
     }
 }

@@ -3,6 +3,7 @@ package io.jumpmq.cluster;
 import io.jumpmq.broker.MessageStore;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
@@ -100,7 +101,11 @@ final class ClusteredNode {
         return running().node;
     }
 
-    ClusterNode cluster() {
+    Cluster cluster() {
+        return clusterNode().admin();
+    }
+
+    ClusterNode clusterNode() {
         return running().storage.cluster();
     }
 
@@ -237,9 +242,9 @@ final class ClusteredNode {
                             opened.incarnation(),
                             catalogLoop,
                             its,
-                            new Questions(its, catalogLoop),
                             history.watch(name(), SimulatedDisks.recorder(opened)),
                             new Random(random.nextLong())),
+                    ClusterTimeouts.DEFAULT,
                     commitsPerSnapshot);
             cluster = made;
             ClusterCatalogLog log = (ClusterCatalogLog) made.log();

@@ -25,9 +25,9 @@ final class Called {
                 throw new LinkException(
                         Refusal.TLS_MISMATCH,
                         (opening.isTls()
-                                        ? "the caller uses TLS between nodes, who was called does not"
-                                        : "who was called uses TLS between nodes, the caller does not")
-                                + ": all nodes have to, or none");
+                                        ? "the connecting node uses inter-node TLS, but the accepting node does not"
+                                        : "the accepting node uses inter-node TLS, but the connecting node does not")
+                                + ": enable it on all nodes or on none");
             }
             handshake.out().moveTo(opening.service(), opening.loop());
             return new Moving(handshake, opening.service());
@@ -43,7 +43,7 @@ final class Called {
 
         @Override
         public Stage on(FrameType type, ByteBuf content) {
-            throw new IllegalStateException("no frame is small enough");
+            throw new IllegalStateException("no frame is accepted in this state");
         }
 
         Stage goOn() {
@@ -85,7 +85,7 @@ final class Called {
 
         @Override
         public Stage on(FrameType type, ByteBuf content) throws LinkException {
-            Fields.require(type == FrameType.PROOF, "a frame " + type + " where PROOF is due");
+            Fields.require(type == FrameType.PROOF, "expected frame PROOF, got " + type);
             handshake.requireProof(Part.CALLER, Fields.readBytes(content, content.readableBytes()), peer);
             handshake.out().admit(peer);
             byte[] proof = handshake.proof(Part.CALLED);

@@ -33,7 +33,8 @@ final class Caller {
         public Stage on(FrameType type, ByteBuf content) throws LinkException {
             handshake.hear(FrameType.ACCEPTED, type, content);
             Fields.require(
-                    content.isReadable() && content.readUnsignedByte() == Opening.VERSION, "a version not offered");
+                    content.isReadable() && content.readUnsignedByte() == Opening.VERSION,
+                    "the peer chose an unsupported protocol version");
             if (handshake.isTls()) {
                 handshake.out().secure();
             }
@@ -74,7 +75,7 @@ final class Caller {
 
         @Override
         public Stage on(FrameType type, ByteBuf content) throws LinkException {
-            Fields.require(type == FrameType.WELCOME, "a frame " + type + " where WELCOME is due");
+            Fields.require(type == FrameType.WELCOME, "expected frame WELCOME, got " + type);
             handshake.requireProof(Part.CALLED, Fields.readBytes(content, content.readableBytes()), peer);
             handshake.out().admit(peer);
             return OpenLink.begin(handshake.out(), peer, true);

@@ -81,8 +81,8 @@ public final class ClusterSecret {
             FileSystemException unusable = new FileSystemException(
                     file.toString(),
                     null,
-                    "it holds no secret: any text will do, such as that of `openssl rand -hex 32` (" + e.getMessage()
-                            + ")");
+                    "invalid cluster secret: write any text to the file, such as the output of `openssl rand -hex 32` ("
+                            + e.getMessage() + ")");
             unusable.initCause(e);
             throw unusable;
         }
@@ -130,7 +130,7 @@ public final class ClusterSecret {
             mac.init(key);
             return mac.doFinal(message);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java has " + ALGORITHM, e);
+            throw new IllegalStateException("this Java runtime lacks " + ALGORITHM, e);
         }
     }
 

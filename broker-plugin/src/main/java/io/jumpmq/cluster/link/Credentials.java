@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 record Credentials(Supplier<NodeIdentity> self, @Nullable ClusterSecret secret, boolean isTls, RandomGenerator random) {
     Credentials {
         if (secret == null && !isTls) {
-            throw new IllegalArgumentException("links need a secret, or TLS with certificates at both ends");
+            throw new IllegalArgumentException("cluster links need a shared secret or mutual TLS");
         }
     }
 }

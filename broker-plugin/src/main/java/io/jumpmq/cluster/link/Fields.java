@@ -25,7 +25,7 @@ final class Fields {
     }
 
     static UUID readUuid(ByteBuf in) throws LinkException {
-        require(in.readableBytes() >= 16, "an identity that is cut off");
+        require(in.readableBytes() >= 16, "truncated node identity");
         return new UUID(in.readLong(), in.readLong());
     }
 
@@ -43,14 +43,14 @@ final class Fields {
 
     /** Whatever was sent, it takes no other line's place in a log. */
     static String readText(ByteBuf in) throws LinkException {
-        require(in.readableBytes() >= 2, "a text that is cut off");
+        require(in.readableBytes() >= 2, "truncated or oversized text field");
         int length = in.readUnsignedShort();
-        require(length <= MAX_TEXT_BYTES && length <= in.readableBytes(), "a text that is cut off");
+        require(length <= MAX_TEXT_BYTES && length <= in.readableBytes(), "truncated or oversized text field");
         return in.readCharSequence(length, StandardCharsets.UTF_8).toString().replaceAll("\\p{Cntrl}", "?");
     }
 
     static byte[] readBytes(ByteBuf in, int length) throws LinkException {
-        require(in.readableBytes() >= length, "bytes that are missing");
+        require(in.readableBytes() >= length, "truncated field");
         byte[] bytes = new byte[length];
         in.readBytes(bytes);
         return bytes;

@@ -40,7 +40,7 @@ final class Handshake {
         try {
             said = MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("this Java runtime lacks SHA-256", e);
         }
     }
 
@@ -68,7 +68,7 @@ final class Handshake {
 
     /** Takes note of a frame that has come, which must be of that type. */
     void hear(FrameType expected, FrameType type, ByteBuf content) throws LinkException {
-        Fields.require(type == expected, "a frame " + type + " where " + expected + " is due");
+        Fields.require(type == expected, "expected frame " + expected + ", got " + type);
         note(type, content);
     }
 
@@ -101,7 +101,8 @@ final class Handshake {
         if (secret != null && !secret.proves(proof, message)) {
             throw new LinkException(
                     Refusal.WRONG_SECRET,
-                    "nodes " + self + " and " + peer + " have different cluster secrets: give all nodes the same");
+                    "nodes " + self + " and " + peer
+                            + " have different cluster secrets: configure the same secret on all nodes");
         }
     }
 
@@ -111,7 +112,7 @@ final class Handshake {
             throw new LinkException(
                     Refusal.SELF,
                     peer.process() == self.process()
-                            ? "node " + self + " has called itself: the address is its own"
+                            ? "node " + self + " connected to itself: use the address of another node"
                             : "nodes '" + self.name() + "' and '" + peer.name() + "' have the same identity, "
                                     + self.node()
                                     + ": one runs on a copy of the other's data directory and needs an empty one");
@@ -123,8 +124,8 @@ final class Handshake {
                     "node " + self + " belongs to " + clusterOf(self) + ", node " + peer + " to " + clusterOf(peer)
                             + (isJoining
                                     ? ""
-                                    : ": two clusters never merge. Correct the address or DNS name, or have the nodes of one"
-                                            + " leave it and join the other with jumpmq cluster join"));
+                                    : ": two clusters never merge. Correct the address or DNS name, or move each node of one"
+                                            + " cluster to the other with 'jumpmq cluster leave' and 'jumpmq cluster join'"));
         }
     }
 
@@ -137,8 +138,8 @@ final class Handshake {
         if (called != null && !called.equals(answering.node())) {
             throw new LinkException(
                     Refusal.OTHER_NODE,
-                    "node " + called + " was called and " + answering
-                            + " answers at its address: if its data directory was lost, have the cluster forget the former");
+                    "expected node " + called + " at this address, but found " + answering
+                            + ": if its data directory was lost, remove the old node with 'jumpmq cluster forget'");
         }
     }
 }

@@ -2,12 +2,21 @@ package io.jumpmq.cluster.link;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
+import java.util.List;
+import java.util.function.BiFunction;
 
-/** Takes lanes that other nodes open. Any loop. */
-public interface LaneAcceptor {
-    /** The loop that has this end. */
-    Loop loop(int index);
+/**
+ * Accepts the lanes that other nodes open for a service.
+ *
+ * @param loops the peer selects one of them by its index
+ * @param handlers creates the handler of a lane, on the selected loop
+ */
+public record LaneAcceptor(List<Loop> loops, BiFunction<Incarnation, Loop, LaneHandler> handlers) {
+    Loop loop(int index) {
+        return loops.get(index % loops.size());
+    }
 
-    /** What is to be told of a lane; on its loop, which is the one named before. */
-    LaneHandler accept(Incarnation peer, Loop loop);
+    LaneHandler accept(Incarnation peer, Loop loop) {
+        return handlers.apply(peer, loop);
+    }
 }

@@ -145,7 +145,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         loss = cause instanceof DecoderException && cause.getCause() instanceof SSLException tls
-                ? new LinkException(Refusal.TLS_FAILED, "TLS cannot begin: " + tls.getMessage())
+                ? new LinkException(Refusal.TLS_FAILED, "TLS handshake failed: " + tls.getMessage())
                 : new LinkException(Refusal.OTHER, String.valueOf(cause.getMessage()));
         ctx.close();
     }
@@ -206,7 +206,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     private ChannelHandlerContext context() {
         if (context == null) {
-            throw new IllegalStateException("nothing is written before the socket is there");
+            throw new IllegalStateException("write before the socket is connected");
         }
         return context;
     }
@@ -254,7 +254,8 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
     public void moveTo(Service wanted, int index) throws LinkException {
         LaneAcceptor acceptor = links.acceptor(wanted);
         if (acceptor == null) {
-            throw new LinkException(Refusal.NOT_SERVED, "who was called does not serve " + wanted + " now");
+            throw new LinkException(
+                    Refusal.NOT_SERVED, "the accepting node is not ready for " + wanted + " connections");
         }
         service = acceptor;
         Loop target = acceptor.loop(index);
@@ -305,7 +306,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     @Override
     public LaneHandler accept(NodeIdentity peer) {
-        return Objects.requireNonNull(service, "only who was called is asked for lanes")
+        return Objects.requireNonNull(service, "only the accepting node accepts lanes")
                 .accept(peer.incarnation(), loop);
     }
 
@@ -333,7 +334,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     @Override
     public void laneFailed(NodeIdentity peer, RuntimeException failure) {
-        LOG.warn("A lane with node {} is closed: what came could not be dealt with", peer, failure);
+        LOG.warn("Closed a lane to node {}: cannot process a message from it", peer, failure);
     }
 
     /** Nodes start and stop, and probes that only see whether the port is open come and go. */

@@ -43,7 +43,7 @@ final class LinkLane implements Lane {
             over(Fields.readText(content));
             return;
         }
-        Fields.require(isOpen != (type == FrameType.LANE_OPENED), "a frame " + type + " out of turn");
+        Fields.require(isOpen != (type == FrameType.LANE_OPENED), "unexpected frame " + type);
         switch (type) {
             case LANE_OPENED -> opened();
             case MESSAGE -> guarded(() -> handler.received(content));
@@ -52,12 +52,12 @@ final class LinkLane implements Lane {
                 guarded(() -> extended(extension, content));
             }
             case UNKNOWN_EXTENSION -> unknownToPeer.set(readExtension(content));
-            default -> throw new IllegalStateException(type + " is not for lanes");
+            default -> throw new IllegalStateException(type + " is not a lane frame");
         }
     }
 
     private static int readExtension(ByteBuf content) throws LinkException {
-        Fields.require(content.readableBytes() >= 2, "an extension without a number");
+        Fields.require(content.readableBytes() >= 2, "truncated extension frame");
         return content.readUnsignedShort();
     }
 
@@ -83,7 +83,7 @@ final class LinkLane implements Lane {
             call.run();
         } catch (RuntimeException e) {
             out.laneFailed(link.peer(), e);
-            close("what came could not be dealt with: " + e, false);
+            close("cannot process a message from the peer: " + e, false);
         }
     }
 
@@ -121,7 +121,7 @@ final class LinkLane implements Lane {
         if (size > MAX_MESSAGE_BYTES) {
             content.release();
             throw new IllegalArgumentException(
-                    "a message of " + size + " bytes, where " + MAX_MESSAGE_BYTES + " have room");
+                    "message of " + size + " bytes exceeds the limit of " + MAX_MESSAGE_BYTES);
         }
         if (isOver || !link.hasRoom()) {
             content.release();

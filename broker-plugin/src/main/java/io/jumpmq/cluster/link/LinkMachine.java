@@ -61,7 +61,9 @@ final class LinkMachine {
             while (!isOver && in.readableBytes() >= Frames.LENGTH_BYTES) {
                 int length = in.getInt(in.readerIndex());
                 if (length < 1 || length > stage.maxFrameBytes()) {
-                    throw new LinkException(Refusal.BAD_FRAME, "what comes is not what nodes of JumpMQ say");
+                    throw new LinkException(
+                            Refusal.BAD_FRAME,
+                            "the peer does not speak JumpMQ's cluster protocol: check the address and cluster.port");
                 }
                 if (in.readableBytes() < Frames.LENGTH_BYTES + length) {
                     return;
@@ -84,7 +86,7 @@ final class LinkMachine {
         } else if (code >= FrameType.MIN_OPTIONAL) {
             out.ignored();
         } else {
-            throw new LinkException(Refusal.BAD_FRAME, "a frame of an unknown type, " + code);
+            throw new LinkException(Refusal.BAD_FRAME, "unknown frame type " + code);
         }
     }
 
@@ -101,12 +103,12 @@ final class LinkMachine {
         tickedMillis = nowMillis;
         try {
             if (nowMillis - heardMillis >= Links.SILENCE_MILLIS) {
-                throw new LinkException(Refusal.SILENCE, "nothing was heard for " + Links.SILENCE_MILLIS + " ms");
+                throw new LinkException(
+                        Refusal.SILENCE, "missed heartbeats: no data received for " + Links.SILENCE_MILLIS + " ms");
             } else if (stage instanceof OpenLink open) {
                 open.onTick();
             } else if (nowMillis - begunMillis >= MAX_HANDSHAKE_MILLIS) {
-                throw new LinkException(
-                        Refusal.SILENCE, "the handshake took more than " + MAX_HANDSHAKE_MILLIS + " ms");
+                throw new LinkException(Refusal.SILENCE, "handshake timed out after " + MAX_HANDSHAKE_MILLIS + " ms");
             }
         } catch (LinkException e) {
             end(e);

@@ -23,8 +23,8 @@ final class LivePeers {
         if (now.peer.process() != peer.process()) {
             throw new LinkException(
                     Refusal.CLONE,
-                    "another process is alive as node " + now.peer + ": '" + peer.name()
-                            + "' runs on a copy of its data directory and needs an empty one, unless its machine has just lost power: then the other is forgotten in some seconds");
+                    "another process is running as node " + now.peer + ": '" + peer.name()
+                            + "' runs on a copy of its data directory and needs an empty one, unless its machine has just lost power: then the old link times out in a few seconds");
         }
         return now.links == 1;
     }

@@ -112,7 +112,7 @@ public final class NettyLinks implements Links, AutoCloseable {
         if (!bound.isSuccess()) {
             throw new IOException(
                     "cannot listen for other nodes on " + address.getHostString() + ":" + address.getPort()
-                            + ", which is that of cluster.port: "
+                            + " (cluster.port): "
                             + bound.cause().getMessage(),
                     bound.cause());
         }
@@ -154,7 +154,7 @@ public final class NettyLinks implements Links, AutoCloseable {
         open(new Route(loop, peer, service, there), handler, caller -> {
             Member member = members.apply(peer);
             if (member == null) {
-                caller.closed("no member of the cluster is node " + peer);
+                caller.closed("node " + peer + " is not a cluster member");
             } else {
                 String where = "'" + member.name() + "' at " + member.host() + ":" + member.port();
                 dial(
@@ -192,7 +192,7 @@ public final class NettyLinks implements Links, AutoCloseable {
     private void dial(
             Outgoing caller, Loop loop, String where, String host, int port, LinkHandler.Beginning beginning) {
         if (isClosed) {
-            caller.closed("this node stops");
+            caller.closed("this node is shutting down");
             return;
         }
         Bootstrap bootstrap = new Bootstrap()
@@ -224,9 +224,9 @@ public final class NettyLinks implements Links, AutoCloseable {
 
     private static String reasonOf(Throwable failure) {
         if (failure instanceof UnresolvedAddressException) {
-            return "nobody knows this name";
+            return "unknown host";
         } else if (failure instanceof ConnectTimeoutException) {
-            return "no answer within " + CONNECT_MILLIS + " ms";
+            return "connection timed out after " + CONNECT_MILLIS + " ms";
         }
         return failure instanceof ConnectException ? "connection refused" : String.valueOf(failure.getMessage());
     }
@@ -252,7 +252,7 @@ public final class NettyLinks implements Links, AutoCloseable {
         isClosed = true;
         listeners.forEach(listener -> listener.close().awaitUninterruptibly());
         List<LinkHandler> open = List.copyOf(connections);
-        open.forEach(connection -> connection.end(new LinkException(Refusal.GOODBYE, "the node stops")));
+        open.forEach(connection -> connection.end(new LinkException(Refusal.GOODBYE, "the node is shutting down")));
         open.forEach(LinkHandler::awaitEnd);
     }
 

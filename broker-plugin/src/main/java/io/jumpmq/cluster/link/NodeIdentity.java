@@ -27,7 +27,7 @@ record NodeIdentity(@Nullable UUID cluster, Incarnation incarnation, long proces
     static NodeIdentity read(ByteBuf in) throws LinkException {
         UUID cluster = Fields.readUuidOrNull(in);
         NodeId node = new NodeId(Fields.readUuid(in));
-        Fields.require(in.readableBytes() >= 16, "an identity that is cut off");
+        Fields.require(in.readableBytes() >= 16, "truncated node identity");
         return new NodeIdentity(
                 cluster, new Incarnation(node, in.readLong()), in.readLong(), Fields.readText(in), Fields.readText(in));
     }

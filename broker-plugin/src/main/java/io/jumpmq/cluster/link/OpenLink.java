@@ -60,8 +60,8 @@ final class OpenLink implements Stage {
         if (type == FrameType.HEARTBEAT) {
             return this;
         }
-        Fields.require(type.isOfLane(), "a frame " + type + " after the handshake");
-        Fields.require(content.readableBytes() >= 4, "a frame " + type + " without a lane");
+        Fields.require(type.isOfLane(), "unexpected frame " + type + " after the handshake");
+        Fields.require(content.readableBytes() >= 4, "frame " + type + " has no lane number");
         int number = content.readInt();
         if (type == FrameType.OPEN_LANE) {
             accept(number);
@@ -72,13 +72,13 @@ final class OpenLink implements Stage {
             lane.on(type, content);
         } else {
             // What was on its way to a lane that was closed here.
-            Fields.require(number >= 1 && number <= lastLane, "a frame " + type + " for a lane that never was");
+            Fields.require(number >= 1 && number <= lastLane, "frame " + type + " for an unknown lane");
         }
         return this;
     }
 
     private void accept(int number) throws LinkException {
-        Fields.require(!hasCalled && number == lastLane + 1, "a lane opened out of turn");
+        Fields.require(!hasCalled && number == lastLane + 1, "lane opened out of sequence");
         lastLane = number;
         if (lanes.size() >= MAX_LANES) {
             throw new LinkException(Refusal.TOO_MANY, "more than " + MAX_LANES + " lanes");
@@ -111,11 +111,11 @@ final class OpenLink implements Stage {
         if (isOverfull) {
             throw new LinkException(
                     Refusal.UNSENT,
-                    "the peer reads too little: more than " + Lane.MAX_UNSENT_BYTES + " bytes wait for it");
+                    "the peer is reading too slowly: more than " + Lane.MAX_UNSENT_BYTES + " bytes are unsent");
         }
         idleTicks = lanes.isEmpty() ? idleTicks + 1 : 0;
         if (hasCalled && idleTicks > MAX_IDLE_TICKS) {
-            throw new LinkException(Refusal.GOODBYE, "the connection is not needed any more");
+            throw new LinkException(Refusal.GOODBYE, "the connection is idle");
         }
         Frames.write(out, FrameType.HEARTBEAT, frame -> {});
     }

@@ -27,21 +27,22 @@ record Opening(int oldest, int newest, Service service, int loop, boolean isTls)
     }
 
     static Opening read(ByteBuf in) throws LinkException {
-        Fields.require(in.readableBytes() >= 10 && in.readInt() == MAGIC, "not the beginning of a link between nodes");
+        Fields.require(
+                in.readableBytes() >= 10 && in.readInt() == MAGIC, "the peer does not speak JumpMQ's cluster protocol");
         int oldest = in.readUnsignedByte();
         int newest = in.readUnsignedByte();
         if (oldest > VERSION || newest < VERSION) {
             throw new LinkException(
                     Refusal.INCOMPATIBLE_VERSION,
-                    "the caller speaks versions " + oldest + " to " + newest
-                            + " of the link protocol, who was called speaks " + VERSION
-                            + ": upgrade the older node, if need be by way of a release that knows both");
+                    "the connecting node speaks versions " + oldest + " to " + newest
+                            + " of the link protocol, the accepting node speaks " + VERSION
+                            + ": upgrade the older node, through an intermediate release if necessary");
         }
         int service = in.readUnsignedByte();
         if (service >= SERVICES.size()) {
             throw new LinkException(
                     Refusal.INCOMPATIBLE_VERSION,
-                    "the caller wants a service (" + service + ") that who was called does not know");
+                    "the accepting node does not support service " + service + ": upgrade it");
         }
         return new Opening(oldest, newest, SERVICES.get(service), in.readUnsignedShort(), in.readBoolean());
     }

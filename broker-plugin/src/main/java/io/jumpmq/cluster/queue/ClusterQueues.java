@@ -14,7 +14,6 @@ import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.cluster.link.LaneAcceptor;
-import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
@@ -61,18 +60,10 @@ public final class ClusterQueues implements QueuePlacement {
      * @param name what people call this node
      */
     public void serve(Broker broker, String name) {
-        links.serve(Links.Service.QUEUES, new LaneAcceptor() {
-            @Override
-            public Loop loop(int index) {
-                return loops.get(index % loops.size());
-            }
-
-            @Override
-            public LaneHandler accept(Incarnation peer, Loop loop) {
-                visitors.merge(peer.node(), 1, Integer::sum);
-                return new QueueHost(broker, name, loop, formats, () -> left(peer.node()));
-            }
-        });
+        links.serve(Links.Service.QUEUES, new LaneAcceptor(loops, (peer, loop) -> {
+            visitors.merge(peer.node(), 1, Integer::sum);
+            return new QueueHost(broker, name, loop, formats, () -> left(peer.node()));
+        }));
     }
 
     private void left(NodeId node) {

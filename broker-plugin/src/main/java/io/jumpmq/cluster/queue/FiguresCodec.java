@@ -1,10 +1,9 @@
 package io.jumpmq.cluster.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.queue.QueueCounters;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueueStat;
+import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 
 /** How a queue stands, as nodes tell each other. */
@@ -27,7 +26,7 @@ final class FiguresCodec {
         String tag = figures.activeTag();
         out.writeBoolean(tag != null);
         if (tag != null) {
-            MessageWriter.write(out, tag.getBytes(UTF_8));
+            Wire.writeString(out, tag);
         }
         long[] counters = figures.counters().numbers();
         out.writeInt(counters.length);
@@ -70,7 +69,7 @@ final class FiguresCodec {
                 in.readLong(),
                 in.readBoolean(),
                 in.readInt(),
-                in.readBoolean() ? new String(MessageReader.bytes(in), UTF_8) : null,
+                in.readBoolean() ? Wire.readString(in) : null,
                 counters(in));
     }
 

@@ -1,7 +1,5 @@
 package io.jumpmq.cluster.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -21,6 +19,8 @@ import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
+import io.jumpmq.cluster.link.PendingRequests;
+import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.collection.LongObjectHashMap;
@@ -28,6 +28,7 @@ import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,10 +53,10 @@ final class HomeLane implements LaneHandler {
     private final Home home;
     private final Loop loop;
     private final Outbox outbox;
-    private final Inbox inbox;
+    private final BatchReader batches;
     private final MessageReader reader;
     private final SentPublishes publishes;
-    private final Questions questions = new Questions();
+    private final PendingRequests requests = new PendingRequests();
     private final LongObjectMap<Consumer> consumers = new LongObjectHashMap<>();
     private final TagRuns acknowledged = new TagRuns();
     private boolean isOpen;
@@ -70,7 +71,7 @@ final class HomeLane implements LaneHandler {
         this.home = link.home();
         this.loop = link.loop();
         this.outbox = new Outbox(loop, this::endTurn);
-        this.inbox = new Inbox(home.self());
+        this.batches = new BatchReader(home.self());
         this.reader = new MessageReader(home.formats());
         this.publishes = new SentPublishes(home, loop);
     }
@@ -93,6 +94,15 @@ final class HomeLane implements LaneHandler {
     private ByteBuf begin(Order order, long queue) {
         writeAcknowledged(); // In the order said.
         return outbox.begin(order, queue);
+    }
+
+    /** Ends an order with the id of its response. The response starts with whether the queue was reachable. */
+    private <R> void endRequest(ByteBuf order, Receiver<QueueReply<R>> answer, Function<ByteBuf, R> decoder) {
+        order.writeLong(requests.<QueueReply<R>>add(
+                in -> in.readBoolean() ? new QueueReply.Answered<>(decoder.apply(in)) : new QueueReply.Unreachable<>(),
+                answer::receive,
+                reason -> answer.receive(new QueueReply.Unreachable<>())));
+        outbox.end();
     }
 
     /** @param publication null: its publisher wants no answer */
@@ -119,30 +129,26 @@ final class HomeLane implements LaneHandler {
     /** Asks whether somebody waits for direct replies at an address. */
     void askForReplies(String address, Receiver<QueueReply<Boolean>> answer) {
         ByteBuf out = begin(Order.IS_AWAITED, 0);
-        MessageWriter.write(out, address.getBytes(UTF_8));
-        questions.ask(out, answer, ByteBuf::readBoolean);
-        outbox.end();
+        Wire.writeString(out, address);
+        endRequest(out, answer, ByteBuf::readBoolean);
     }
 
     /** Asks about a queue as a whole. */
-    <R> void ask(Order order, long queue, Receiver<QueueReply<R>> answer, Questions.Decoder<R> decoder) {
-        questions.ask(begin(order, queue), answer, decoder);
-        outbox.end();
+    <R> void ask(Order order, long queue, Receiver<QueueReply<R>> answer, Function<ByteBuf, R> decoder) {
+        endRequest(begin(order, queue), answer, decoder);
     }
 
     /** @param answer reads and receives what was fetched */
-    <R> void get(long queue, boolean noAck, Receiver<QueueReply<R>> answer, Questions.Decoder<R> decoder) {
+    <R> void get(long queue, boolean noAck, Receiver<QueueReply<R>> answer, Function<ByteBuf, R> decoder) {
         ByteBuf out = begin(Order.GET, queue);
         out.writeBoolean(noAck);
-        questions.ask(out, answer, decoder);
-        outbox.end();
+        endRequest(out, answer, decoder);
     }
 
     void delete(long queue, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
         ByteBuf out = begin(Order.DELETE, queue);
         DeletionCodec.write(out, request);
-        questions.ask(out, answer, DeletionCodec::readResult);
-        outbox.end();
+        endRequest(out, answer, DeletionCodec::readResult);
     }
 
     void tell(Order order, long queue) {
@@ -154,7 +160,7 @@ final class HomeLane implements LaneHandler {
         consumers.put(number, new Consumer(subscriber, terms.noAck()));
         ByteBuf out = begin(Order.SUBSCRIBE, queue);
         out.writeLong(number);
-        MessageWriter.write(out, terms.tag().getBytes(UTF_8));
+        Wire.writeString(out, terms.tag());
         out.writeBoolean(terms.noAck());
         out.writeBoolean(terms.exclusive());
         out.writeInt(terms.prefetch());
@@ -188,14 +194,13 @@ final class HomeLane implements LaneHandler {
     void unsubscribe(long queue, long consumer, Receiver<Long> ended) {
         ByteBuf out = begin(Order.UNSUBSCRIBE, queue);
         out.writeLong(consumer);
-        questions.ask(
+        endRequest(
                 out,
                 reply -> {
                     forget(consumer);
                     ended.receive(consumer);
                 },
                 in -> consumer);
-        outbox.end();
     }
 
     void annotate(Delivery delivery, MessageHeader header) {
@@ -250,14 +255,13 @@ final class HomeLane implements LaneHandler {
         out.writeInt(leaving.size());
         leaving.forEach(out::writeLong);
         runsOf(unsettled).write(out);
-        questions.ask(
+        endRequest(
                 out,
                 reply -> {
                     leaving.forEach(this::forget);
                     closed.receive(unsettled.size());
                 },
                 in -> 0);
-        outbox.end();
     }
 
     private void forget(long consumer) {
@@ -299,7 +303,7 @@ final class HomeLane implements LaneHandler {
             isOpen = true;
             outbox.open(lane);
         } else {
-            lane.close("nobody has waited for it");
+            lane.close("the lane opened after its timeout");
         }
     }
 
@@ -310,16 +314,16 @@ final class HomeLane implements LaneHandler {
 
     @Override
     public void received(ByteBuf message) {
-        ByteBuf in = inbox.receive(message);
+        ByteBuf in = batches.receive(message);
         while (in.isReadable()) {
             Report report = Numbers.REPORTS.read(in);
             long subject = in.readLong();
             switch (report) {
                 case HAVE -> publishes.have(subject, in.readLong());
                 case OUTCOME -> publishes.settled(subject, Numbers.PUBLISH_OUTCOMES.read(in));
-                case CONGESTION -> link.onAlarm(new String(MessageReader.bytes(in), UTF_8));
+                case CONGESTION -> link.onAlarm(Wire.readString(in));
                 case THROTTLE -> link.onThrottle(subject, in.readBoolean());
-                case ANSWER -> questions.answered(subject, in);
+                case ANSWER -> requests.complete(subject, in);
                 case FIGURES -> home.figures(subject, FiguresCodec.read(in));
                 default -> toConsumer(report, subject, in);
             }
@@ -341,7 +345,7 @@ final class HomeLane implements LaneHandler {
     private void toConsumer(Report report, long number, ByteBuf in) {
         Consumer consumer = consumers.get(number);
         if (consumer == null) {
-            throw new IllegalStateException("there is no consumer " + number);
+            throw new IllegalStateException("unknown consumer " + number);
         }
         Subscriber subscriber = consumer.subscriber;
         switch (report) {
@@ -361,7 +365,7 @@ final class HomeLane implements LaneHandler {
                 forget(number);
                 subscriber.cancelled(Numbers.CANCELLATIONS.read(in));
             }
-            default -> throw new IllegalStateException("not for a consumer: " + report);
+            default -> throw new IllegalStateException("unexpected report for a consumer: " + report);
         }
     }
 
@@ -390,7 +394,7 @@ final class HomeLane implements LaneHandler {
         List<Consumer> served = new ArrayList<>(consumers.values());
         consumers.keySet().forEach(home::forget);
         consumers.clear();
-        questions.giveUp();
+        requests.failAll("the home node is unreachable");
         for (Consumer consumer : served) {
             if (consumer.accepted) {
                 consumer.subscriber.cancelled(Subscriber.Cancellation.QUEUE_UNREACHABLE);

@@ -1,7 +1,5 @@
 package io.jumpmq.cluster.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.ConsumerExit;
@@ -13,6 +11,7 @@ import io.jumpmq.broker.queue.QueueReply.Answered;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.UnackedDeliveries;
+import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
@@ -62,12 +61,7 @@ final class HostedDeliveries {
     void subscribe(QueuePort queue, ByteBuf in) {
         long number = in.readLong();
         Subscription terms = new Subscription(
-                new String(MessageReader.bytes(in), UTF_8),
-                in.readBoolean(),
-                in.readBoolean(),
-                in.readInt(),
-                in.readBoolean(),
-                in.readInt());
+                Wire.readString(in), in.readBoolean(), in.readBoolean(), in.readInt(), in.readBoolean(), in.readInt());
         consumers.put(number, new HostedConsumer(this, outbox, loop, queue, number, terms));
     }
 

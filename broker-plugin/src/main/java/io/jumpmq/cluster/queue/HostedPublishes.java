@@ -1,7 +1,5 @@
 package io.jumpmq.cluster.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
@@ -14,6 +12,7 @@ import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.Transfer;
+import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -126,7 +125,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
 
     /** Whether somebody here waits for replies at an address. */
     void isAwaited(ByteBuf in) {
-        String address = new String(MessageReader.bytes(in), UTF_8);
+        String address = Wire.readString(in);
         boolean isAwaited = broker.replies().isOpen(address);
         outbox.answer(in.readLong(), new QueueReply.Answered<>(isAwaited), ByteBuf::writeBoolean);
     }
@@ -194,7 +193,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
     private void tell(String alarm) {
         if (!alarm.equals(toldAlarm)) {
             toldAlarm = alarm;
-            MessageWriter.write(outbox.begin(Report.CONGESTION, 0), alarm.getBytes(UTF_8));
+            Wire.writeString(outbox.begin(Report.CONGESTION, 0), alarm);
             outbox.end();
         }
     }

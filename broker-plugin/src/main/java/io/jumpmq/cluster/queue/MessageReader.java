@@ -1,10 +1,9 @@
 package io.jumpmq.cluster.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,14 +24,14 @@ final class MessageReader {
     Message read(ByteBuf in) {
         int same = in.readByte();
         if ((same & MessageWriter.SAME_EXCHANGE) == 0) {
-            exchange = new String(bytes(in), UTF_8);
+            exchange = Wire.readString(in);
         }
         if ((same & MessageWriter.SAME_KEY) == 0) {
-            key = bytes(in);
+            key = Wire.readBytes(in);
         }
         MessageHeader read = header;
         if (read == null || (same & MessageWriter.SAME_HEADER) == 0) {
-            read = format(in.readByte()).header(bytes(in));
+            read = format(in.readByte()).header(Wire.readBytes(in));
             header = read;
         }
         byte[] body = body(in);
@@ -42,7 +41,7 @@ final class MessageReader {
 
     private byte[] body(ByteBuf in) {
         if (kept == null || in.getInt(in.readerIndex()) != MessageWriter.KEPT_BODY) {
-            return bytes(in);
+            return Wire.readBytes(in);
         }
         in.skipBytes(Integer.BYTES);
         return kept;
@@ -54,16 +53,6 @@ final class MessageReader {
                 return format;
             }
         }
-        throw new IllegalStateException("this version knows no messages of format " + number);
-    }
-
-    static byte[] bytes(ByteBuf in) {
-        int length = in.readInt();
-        if (length < 0 || length > in.readableBytes()) {
-            throw new IndexOutOfBoundsException(length + " bytes of " + in.readableBytes());
-        }
-        byte[] bytes = new byte[length];
-        in.readBytes(bytes);
-        return bytes;
+        throw new IllegalStateException("unsupported message format " + number);
     }
 }

@@ -1,9 +1,8 @@
 package io.jumpmq.cluster.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -41,21 +40,21 @@ final class MessageWriter {
                 | (sameHeader ? SAME_HEADER : 0));
         if (!sameExchange) {
             exchange = message.exchange();
-            write(out, exchange.getBytes(UTF_8));
+            Wire.writeString(out, exchange);
         }
         if (!sameKey) {
             key = message.routingKey();
-            write(out, key);
+            Wire.writeBytes(out, key);
         }
         if (!sameHeader) {
             header = message.header();
             out.writeByte(message.header().format().number());
-            write(out, message.header().encoded());
+            Wire.writeBytes(out, message.header().encoded());
         }
         if (isKept) {
             out.writeInt(KEPT_BODY);
         } else {
-            write(out, message.body());
+            Wire.writeBytes(out, message.body());
         }
     }
 
@@ -68,10 +67,5 @@ final class MessageWriter {
         MessageHeader last = header;
         return last == next
                 || (last != null && last.format() == next.format() && Arrays.equals(last.encoded(), next.encoded()));
-    }
-
-    static void write(ByteBuf out, byte[] bytes) {
-        out.writeInt(bytes.length);
-        out.writeBytes(bytes);
     }
 }

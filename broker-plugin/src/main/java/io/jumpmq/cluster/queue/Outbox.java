@@ -3,6 +3,7 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.QueueReply.Answered;
+import io.jumpmq.cluster.link.Fragments;
 import io.jumpmq.cluster.link.Lane;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -16,9 +17,6 @@ import org.jspecify.annotations.Nullable;
  * among all of the lane, and the life of the node that it is meant for. A large one goes in parts.
  */
 final class Outbox {
-    /** The first byte of each message says whether the batch ends with it. */
-    static final int PART_BYTES = 1;
-
     /** What a batch begins with: its place and the receiver's incarnation. */
     static final int HEADER_BYTES = 2 * Long.BYTES;
 
@@ -87,7 +85,7 @@ final class Outbox {
         ByteBuf buffer = batch;
         if (buffer == null) {
             buffer = PooledByteBufAllocator.DEFAULT.buffer(expectedBytes + FIRST_BYTES);
-            buffer.writeZero(PART_BYTES + HEADER_BYTES);
+            buffer.writeZero(Fragments.HEADER_BYTES + HEADER_BYTES);
             batch = buffer;
         }
         wake();
@@ -151,7 +149,7 @@ final class Outbox {
         Lane to = lane;
         if (to != null && unfinished > 0) {
             close();
-            loop.atTurnEnd(() -> to.close("there was no memory for what was to be sent"));
+            loop.atTurnEnd(() -> to.close("out of memory while encoding a message"));
             return;
         }
         if (to == null || buffer == null) {
@@ -159,8 +157,8 @@ final class Outbox {
         }
         batch = null;
         expectedBytes = Math.min(BATCH_BYTES, Math.max(buffer.readableBytes(), expectedBytes / 2));
-        buffer.setLong(PART_BYTES, ++batches);
-        buffer.setLong(PART_BYTES + Long.BYTES, to.peer().number());
+        buffer.setLong(Fragments.HEADER_BYTES, ++batches);
+        buffer.setLong(Fragments.HEADER_BYTES + Long.BYTES, to.peer().number());
         waiting.add(buffer);
         goOn();
     }
@@ -168,15 +166,8 @@ final class Outbox {
     /** Sends what waits, as far as the lane can take it. */
     void goOn() {
         while (lane != null && !waiting.isEmpty() && lane.isWritable()) {
-            ByteBuf buffer = waiting.element();
-            if (buffer.readableBytes() <= Lane.MAX_MESSAGE_BYTES) {
+            if (Fragments.sendNext(lane, waiting.element())) {
                 waiting.remove();
-                buffer.setBoolean(buffer.readerIndex(), true);
-                lane.send(buffer);
-            } else {
-                buffer.setBoolean(buffer.readerIndex(), false);
-                lane.send(buffer.readBytes(Lane.MAX_MESSAGE_BYTES));
-                buffer.readerIndex(buffer.readerIndex() - PART_BYTES); // For the next part to begin with.
             }
         }
     }

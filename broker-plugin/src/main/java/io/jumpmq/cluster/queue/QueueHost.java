@@ -30,7 +30,7 @@ final class QueueHost implements LaneHandler {
     private final Broker broker;
     private final Loop loop;
     private final Outbox outbox;
-    private final Inbox inbox;
+    private final BatchReader batches;
     private final HostedPublishes publishes;
     private final HostedDeliveries deliveries;
     private final Runnable closed;
@@ -57,7 +57,7 @@ final class QueueHost implements LaneHandler {
         this.broker = broker;
         this.loop = loop;
         this.outbox = new Outbox(loop, this::endTurn);
-        this.inbox = new Inbox(broker.incarnation());
+        this.batches = new BatchReader(broker.incarnation());
         this.publishes = new HostedPublishes(broker, node, loop, outbox, formats);
         this.deliveries = new HostedDeliveries(loop, outbox, broker.drops());
     }
@@ -89,7 +89,7 @@ final class QueueHost implements LaneHandler {
 
     @Override
     public void received(ByteBuf message) {
-        ByteBuf in = inbox.receive(message);
+        ByteBuf in = batches.receive(message);
         learn();
         while (in.isReadable()) {
             int end = in.readInt() + in.readerIndex();
@@ -128,7 +128,7 @@ final class QueueHost implements LaneHandler {
         } catch (RuntimeException e) {
             early.clear();
             if (lane != null) {
-                lane.close("what came was not understood: " + e);
+                lane.close("cannot process a message from the peer: " + e);
             }
         }
     }

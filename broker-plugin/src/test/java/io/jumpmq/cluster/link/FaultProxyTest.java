@@ -31,7 +31,7 @@ class FaultProxyTest {
                 cut.expect("loop-0");
                 other.expect("loop-0");
                 proxy.cut("n2");
-                cut.expect("closed: nothing was heard");
+                cut.expect("closed: missed heartbeats");
                 cut.told.clear();
                 proxy.slow(20, 10);
                 proxy.mend();

@@ -80,7 +80,7 @@ class HandshakeTest {
     @Test
     void tlsIsForAllOrForNobody() {
         talk(conversation.of(ONE, null), with(TWO), Service.CONSENSUS, TWO.node());
-        expectRefusal(Refusal.TLS_MISMATCH, "the caller uses TLS");
+        expectRefusal(Refusal.TLS_MISMATCH, "the connecting node uses inter-node TLS");
     }
 
     @Test
@@ -103,13 +103,13 @@ class HandshakeTest {
     @Test
     void aNodeThatAnswersForAnotherIsRefused() {
         talk(with(ONE), with(TWO), Service.CONSENSUS, Conversation.node(3).node());
-        expectRefusal(Refusal.OTHER_NODE, "answers at its address");
+        expectRefusal(Refusal.OTHER_NODE, "at this address, but found");
     }
 
     @Test
     void aNodeThatCallsItselfIsTold() {
         talk(with(ONE), with(ONE), Service.MEMBERS, null);
-        expectRefusal(Refusal.SELF, "has called itself");
+        expectRefusal(Refusal.SELF, "connected to itself");
     }
 
     @Test

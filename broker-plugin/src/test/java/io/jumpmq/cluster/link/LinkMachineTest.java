@@ -69,7 +69,7 @@ class LinkMachineTest {
         open.caller.sent.writeInt(5).writeByte(FrameType.MESSAGE.code()).writeInt(99);
         open.run();
         assertThat(open.called.end().refusal()).isEqualTo(Refusal.BAD_FRAME);
-        assertThat(lane.told).last().asString().contains("a lane that never was");
+        assertThat(lane.told).last().asString().contains("for an unknown lane");
         assertThat(open.called.accepted.get(0).told).hasSize(2);
     }
 
@@ -148,7 +148,7 @@ class LinkMachineTest {
                 .hasSize(2)
                 .last()
                 .asString()
-                .contains("reads too little");
+                .contains("reading too slowly");
         assertThat(open.caller.end().refusal()).isEqualTo(Refusal.UNSENT);
     }
 

@@ -63,19 +63,8 @@ final class LinkedNodes implements AutoCloseable {
                     secret == null ? null : ClusterSecret.of(secret),
                     tls);
             for (Service service : Service.values()) {
-                links.serve(service, new LaneAcceptor() {
-                    @Override
-                    public Loop loop(int index) {
-                        return service == Service.CONSENSUS
-                                ? loops.catalogLoop()
-                                : loops.loops().get(index % LOOPS);
-                    }
-
-                    @Override
-                    public LaneHandler accept(Incarnation peer, Loop on) {
-                        return new Echo(on);
-                    }
-                });
+                List<Loop> served = service == Service.CONSENSUS ? List.of(loops.catalogLoop()) : loops.loops();
+                links.serve(service, new LaneAcceptor(served, (peer, on) -> new Echo(on)));
             }
             InetAddress here = InetAddress.getLoopbackAddress();
             int bound = links.listen(new InetSocketAddress(here, port));

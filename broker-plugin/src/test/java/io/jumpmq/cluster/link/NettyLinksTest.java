@@ -104,7 +104,7 @@ class NettyLinksTest {
         near.expect("opened");
         int port = other.port();
         other.stop();
-        near.expect("closed: the node stops");
+        near.expect("closed: the node is shutting down");
         near.expect("refused");
         near.told.clear();
         nodes.start(2, port, "secret", null);

@@ -10,6 +10,7 @@ import io.jumpmq.cluster.link.Links.Service;
 import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Simulation;
 import io.netty.buffer.ByteBuf;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,7 +26,7 @@ class SimulatedLinksTest {
     private final Recorder far = new Recorder();
     private Links here = links.join(0, one);
 
-    private record OnActor(Simulation.Actor actor) implements LoopThread {
+    record OnActor(Simulation.Actor actor) implements LoopThread {
         @Override
         public void execute(Runnable task) {
             actor.execute(task);
@@ -49,17 +50,7 @@ class SimulatedLinksTest {
 
     @BeforeEach
     void listen() {
-        links.join(1, other).serve(Service.QUEUES, new LaneAcceptor() {
-            @Override
-            public Loop loop(int index) {
-                return loop;
-            }
-
-            @Override
-            public LaneHandler accept(Incarnation peer, Loop on) {
-                return far;
-            }
-        });
+        links.join(1, other).serve(Service.QUEUES, new LaneAcceptor(List.of(loop), (peer, on) -> far));
     }
 
     private void open() {

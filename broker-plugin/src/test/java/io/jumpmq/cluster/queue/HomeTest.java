@@ -1,6 +1,5 @@
 package io.jumpmq.cluster.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
@@ -11,6 +10,7 @@ import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.Links;
+import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
@@ -81,7 +81,7 @@ class HomeTest {
     void anAlarmOutlivesALaneThatDidNotTellOfIt() {
         node.settle();
         ByteBuf alarm = batch(Report.CONGESTION);
-        MessageWriter.write(alarm, "low on disk".getBytes(UTF_8));
+        Wire.writeString(alarm, "low on disk");
         lanes.get(0).received(alarm);
 
         lanes.get(1).closed("lost");

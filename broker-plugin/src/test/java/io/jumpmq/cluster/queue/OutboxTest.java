@@ -99,7 +99,7 @@ class OutboxTest {
         SplittableRandom random = new SplittableRandom(7);
         TestLane lane = new TestLane(RECEIVER, 2);
         loop.run(() -> outbox.open(lane));
-        Inbox inbox = new Inbox(RECEIVER);
+        BatchReader inbox = new BatchReader(RECEIVER);
         List<Integer> sizes = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
             sizes.add(random.nextInt(20) == 0 ? random.nextInt(3 * Lane.MAX_MESSAGE_BYTES) : random.nextInt(1_000));
@@ -136,8 +136,8 @@ class OutboxTest {
         loop.run(() -> write(1, new byte[1]));
         loop.run(() -> write(2, new byte[1]));
         ByteBuf lost = sent.remove();
-        Inbox inbox = new Inbox(RECEIVER);
-        assertThatThrownBy(() -> inbox.receive(sent.element())).hasMessageContaining("batch 2 has come where 1 was to");
+        BatchReader inbox = new BatchReader(RECEIVER);
+        assertThatThrownBy(() -> inbox.receive(sent.element())).hasMessageContaining("expected batch 1, got 2");
         lost.release();
     }
 
@@ -203,7 +203,7 @@ class OutboxTest {
     void aCongestedHomeTellsWhatItHasReceivedAndWithholdsCredit() {
         publish(RECEIVER, declare());
         QueueHost host = new QueueHost(node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), () -> {});
-        Inbox answers = new Inbox(RECEIVER);
+        BatchReader answers = new BatchReader(RECEIVER);
         node.broker().memory().limit(0);
         loop.run(() -> {
             host.opened(new TestLane(RECEIVER, 9));

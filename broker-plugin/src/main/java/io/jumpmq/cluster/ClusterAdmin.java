@@ -1,0 +1,150 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.NoQuorumException;
+import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.Cluster.Respondent;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Rpc;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/** The operators' calls: list and remove members, transfer leadership, query other nodes. Any thread. */
+final class ClusterAdmin implements Cluster {
+    /** How long a leaving node waits to hear that its vote is removed; the other nodes may be down by then. */
+    private static final long LEAVE_MILLIS = 10_000;
+
+    private final ClusterNode.Wiring wiring;
+    private final ClusterCatalogLog log;
+    private final PeerStatus status;
+    private final AppliedWaits waits;
+    private final Voting voting;
+    private final Rpc rpc;
+
+    /** Completed when this node has left; null unless an operator has asked it to leave. */
+    private volatile @Nullable CompletableFuture<Void> leaving;
+
+    ClusterAdmin(
+            ClusterNode.Wiring wiring,
+            ClusterCatalogLog log,
+            PeerStatus status,
+            AppliedWaits waits,
+            Voting voting,
+            Rpc rpc) {
+        this.wiring = wiring;
+        this.log = log;
+        this.status = status;
+        this.waits = waits;
+        this.voting = voting;
+        this.rpc = rpc;
+    }
+
+    @Override
+    public NodeId self() {
+        return wiring.self().id();
+    }
+
+    @Override
+    public List<MemberState> members() {
+        return status.view().members();
+    }
+
+    @Override
+    public boolean hasQuorum() {
+        return status.view().hasQuorum();
+    }
+
+    @Override
+    public long appliedIndex() {
+        return status.appliedIndex();
+    }
+
+    @Override
+    public CompletableFuture<List<String>> awaitApplied(long index, long millis) {
+        return log.onLoop(() -> waits.all(index, millis));
+    }
+
+    @Override
+    public CompletableFuture<Void> forget(NodeId member) {
+        if (!member.equals(self())) {
+            return log.onLoop(() -> log.commit(new Command.ForgetMember(member)));
+        }
+        String needed = Voting.whyNeeded(member, members());
+        if (needed != null) {
+            return CompletableFuture.failedFuture(refusal("this node cannot leave: " + needed));
+        }
+        CompletableFuture<Void> left = new CompletableFuture<>();
+        leaving = left;
+        wiring.catalogLoop().submit(this::leave, left);
+        return left.whenComplete((unused, failure) -> {
+            if (failure != null) {
+                leaving = null;
+            }
+        });
+    }
+
+    /** A leader cannot remove its own vote, so it transfers leadership first. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The result completes `left`.
+    private void leave(CompletableFuture<Void> left) {
+        voting.successor()
+                .map(this::transferLeadership)
+                .orElse(CompletableFuture.completedFuture(null))
+                .thenCompose(unused -> log.onLoop(() -> log.commit(new Command.ForgetMember(self()))))
+                .whenComplete((unused, failure) -> {
+                    if (failure == null) {
+                        wiring.catalogLoop().schedule(() -> left.complete(null), LEAVE_MILLIS);
+                    } else {
+                        left.completeExceptionally(failure);
+                    }
+                });
+    }
+
+    @Nullable CompletableFuture<Void> leaving() {
+        return leaving;
+    }
+
+    @Override
+    public long ignoredExtensions() {
+        return wiring.links().ignored();
+    }
+
+    @Override
+    public CompletableFuture<Void> transferLeadership(NodeId member) {
+        return log.onLoop(() -> requestTransfer(member)).exceptionally(failure -> {
+            Throwable cause =
+                    failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+            throw cause instanceof AmqpException refusal
+                    ? refusal
+                    : refusal("leadership transfer failed: " + cause.getMessage());
+        });
+    }
+
+    private CompletableFuture<Void> requestTransfer(NodeId successor) {
+        NodeId leader = log.leader();
+        if (leader == null) {
+            return CompletableFuture.failedFuture(new NoQuorumException("the cluster has no leader"));
+        }
+        return leader.equals(self())
+                ? voting.transferTo(successor)
+                : Introductions.requestTransfer(rpc, leader, successor);
+    }
+
+    private static AmqpException refusal(String reason) {
+        return new AmqpException(ReplyCode.PRECONDITION_FAILED, reason);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> ask(NodeId member, byte[] request) {
+        return rpc.call(member, Rpc.Subject.OPERATIONS, request);
+    }
+
+    @Override
+    public void answerWith(Respondent respondent) {
+        rpc.serve(Rpc.Subject.OPERATIONS, respondent);
+    }
+}

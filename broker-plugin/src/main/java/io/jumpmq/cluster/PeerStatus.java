@@ -1,0 +1,170 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.Load;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Exchanges status reports with the other members, and derives the state of each member. On the catalog's loop. */
+final class PeerStatus implements AppliedWaits.Members {
+    /** An unchanged status is repeated after this many ticks. */
+    private static final int REPEAT_TICKS = 4;
+
+    /** The cluster as this node sees it. It is in a minority when it has had no leader for longer than an election. */
+    record View(List<MemberState> members, boolean hasQuorum, boolean isInMinority) {}
+
+    private record Report(Incarnation incarnation, Peers.Status status) {}
+
+    /** A node that wants a report as soon as this node has applied an index. */
+    private record Watcher(NodeId node, long index) {}
+
+    private final Incarnation self;
+    private final ClusterCatalogLog log;
+    private final Peers peers;
+    private final Map<NodeId, Report> reports = new HashMap<>();
+    private final Set<Watcher> watchers = new LinkedHashSet<>();
+    private volatile View view = new View(List.of(), false, false);
+    private volatile long appliedIndex;
+    private @Nullable Broker broker;
+    private Peers.@Nullable Status sent;
+    private int quietTicks;
+
+    PeerStatus(Incarnation self, ClusterCatalogLog log, Peers peers) {
+        this.self = self;
+        this.log = log;
+        this.peers = peers;
+    }
+
+    /** From now on, reports this broker's load and gives it the load of the other nodes. */
+    void share(Broker local) {
+        broker = local;
+    }
+
+    /** Any thread. */
+    View view() {
+        return view;
+    }
+
+    /** Of this node. Any thread. */
+    long appliedIndex() {
+        return appliedIndex;
+    }
+
+    @Override
+    public long appliedIndex(NodeId member) {
+        Report report = reports.get(member);
+        return member.equals(self.node()) ? log.appliedIndex() : report == null ? -1 : report.status.appliedIndex();
+    }
+
+    @Override
+    public List<Member> reachable() {
+        return log.catalog().cluster().members().stream()
+                .filter(member -> peers.isReachable(member.id()))
+                .toList();
+    }
+
+    @Override
+    public void requestReport(NodeId member, long index) {
+        peers.await(member, index);
+    }
+
+    /** The alarm that another node has reported last; empty if it has none. */
+    String alarm(NodeId node) {
+        Report report = reports.get(node);
+        return report == null ? "" : report.status.alarm();
+    }
+
+    private String ownAlarm() {
+        return log.alarm().isEmpty() && log.isDiskFull()
+                ? "its disk is full: it refuses catalog additions until space is freed"
+                : log.alarm();
+    }
+
+    private Peers.Status ownStatus() {
+        return new Peers.Status(log.appliedIndex(), ownAlarm(), broker == null ? Load.NONE : broker.load());
+    }
+
+    void received(Incarnation node, Peers.Status status) {
+        reports.put(node.node(), new Report(node, status));
+    }
+
+    void addWatcher(NodeId node, long index) {
+        if (log.alarm().isEmpty()) { // Otherwise this node will never reach the index.
+            watchers.add(new Watcher(node, index));
+        }
+    }
+
+    /** Reports to the nodes that wait for this index. */
+    void applied(long index) {
+        appliedIndex = index;
+        watchers.removeIf(watcher -> {
+            boolean isReached = index >= watcher.index;
+            if (isReached) {
+                peers.send(watcher.node, ownStatus());
+            }
+            return isReached;
+        });
+    }
+
+    void tick(Set<NodeId> others) {
+        Peers.Status status = ownStatus();
+        if (!status.equals(sent) || ++quietTicks == REPEAT_TICKS) {
+            others.forEach(other -> peers.send(other, status));
+            sent = status;
+            quietTicks = 0;
+        }
+        reports.keySet().retainAll(others);
+        if (broker != null) {
+            broker.countOthers(reports.entrySet().stream()
+                    .filter(report -> peers.isReachable(report.getKey()))
+                    .collect(Collectors.toMap(
+                            Map.Entry::getKey,
+                            report -> report.getValue().status.load())));
+        }
+    }
+
+    /** Publishes a new view. To be called with each tick, and when members, their lanes or the leader change. */
+    void updateView() {
+        Engine engine = log.engine();
+        if (engine != null && !peers.isClosed()) {
+            view = new View(
+                    log.catalog().cluster().members().stream()
+                            .sorted(Comparator.comparing(Member::name))
+                            .map(member -> describe(member, role(engine, member.id())))
+                            .toList(),
+                    log.whyNot() == null && engine.leader() != null,
+                    log.isWithoutLeader() || !log.alarm().isEmpty());
+        }
+    }
+
+    /** The engine restores the last membership change as uncommitted, so without a leader the effective voters count. */
+    private static MemberState.Role role(Engine engine, NodeId member) {
+        NodeId leader = engine.leader();
+        if (member.equals(leader)) {
+            return MemberState.Role.LEADER;
+        }
+        boolean isVoter = leader == null
+                ? engine.isVoter(member)
+                : engine.committedVoters().contains(member);
+        return isVoter ? MemberState.Role.FOLLOWER : MemberState.Role.LEARNER;
+    }
+
+    private MemberState describe(Member member, MemberState.Role role) {
+        NodeId id = member.id();
+        Report report = reports.get(id);
+        Incarnation incarnation = id.equals(self.node()) ? self : report == null ? null : report.incarnation;
+        String alarm = id.equals(self.node()) ? ownAlarm() : alarm(id);
+        List<String> alarms = alarm.isEmpty() ? List.of() : List.of(alarm);
+        return new MemberState(member, role, peers.isReachable(id), incarnation, appliedIndex(id), alarms);
+    }
+}
