@@ -16,7 +16,8 @@ final class LongText {
     static byte[] readBytes(ByteBuf in) {
         long length = in.readUnsignedInt();
         if (length > in.readableBytes()) {
-            throw FieldTable.malformed("a string of " + length + " bytes where " + in.readableBytes() + " are left");
+            throw FieldTable.malformed(
+                    "string length " + length + " exceeds the " + in.readableBytes() + " bytes remaining");
         }
         byte[] bytes = new byte[(int) length];
         in.readBytes(bytes);

@@ -117,7 +117,7 @@ public sealed interface Method {
                 case TxRollbackOk.ID -> TxRollbackOk.readArguments(in);
                 default ->
                     throw new AmqpException(
-                            ReplyCode.NOT_IMPLEMENTED, "there is no method " + (id >>> 16) + "." + (id & 0xffff));
+                            ReplyCode.NOT_IMPLEMENTED, "unknown method " + (id >>> 16) + "." + (id & 0xffff));
             };
             if (in.isReadable()) {
                 throw cannotDecode(arguments);

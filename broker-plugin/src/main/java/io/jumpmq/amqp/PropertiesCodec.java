@@ -42,7 +42,7 @@ public final class PropertiesCodec {
         try {
             int flags = in.readUnsignedShort();
             if ((flags & MORE_FLAGS) != 0) {
-                throw FieldTable.malformed("content properties with flags that do not exist");
+                throw FieldTable.malformed("unknown flags in the content properties");
             }
             MessageProperties properties = new MessageProperties(
                     (flags & CONTENT_TYPE) == 0 ? null : ShortString.read(in),
@@ -60,11 +60,11 @@ public final class PropertiesCodec {
                     (flags & APP_ID) == 0 ? null : ShortString.read(in),
                     (flags & CLUSTER_ID) == 0 ? null : ShortString.read(in));
             if (in.isReadable()) {
-                throw FieldTable.malformed("content properties are followed by " + in.readableBytes() + " bytes");
+                throw FieldTable.malformed(in.readableBytes() + " unexpected bytes after the content properties");
             }
             return properties;
         } catch (IndexOutOfBoundsException e) {
-            throw FieldTable.malformed("content properties end within a value");
+            throw FieldTable.malformed("truncated content properties");
         }
     }
 

@@ -61,9 +61,8 @@ record Listener(
         } catch (IOException | UnresolvedAddressException e) {
             String key = tls == null ? service.plainKey : service.securedKey;
             throw new IOException(
-                    "cannot listen on " + address.getHostString() + ":" + address.getPort() + ", which is that of "
-                            + key + ": "
-                            + (e instanceof IOException ? e.getMessage() : "there is no such address"),
+                    "cannot listen on " + address.getHostString() + ":" + address.getPort() + " (" + key + "): "
+                            + (e instanceof IOException ? e.getMessage() : "unknown host"),
                     e);
         }
     }

@@ -107,7 +107,7 @@ record ListenerSettings(Settings settings, @Nullable String host) {
     private static InetSocketAddress resolved(String key, String name, int port) {
         InetSocketAddress socket = new InetSocketAddress(name, port);
         if (socket.isUnresolved()) {
-            throw new IllegalArgumentException(key + " = " + name + ": there is no such address");
+            throw new IllegalArgumentException(key + " = " + name + ": unknown host");
         }
         return socket;
     }

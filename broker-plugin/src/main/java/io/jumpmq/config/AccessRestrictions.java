@@ -37,8 +37,8 @@ final class AccessRestrictions {
             requireInternalBackend("http_dispatch.auth_backends.");
             refuse(
                     switchedOn("management.disable_basic_auth"),
-                    "the HTTP API has no other login than passwords, which this forbids. Remove it, or set"
-                            + " management.tcp.port = none");
+                    "the HTTP API supports only basic authentication, which this setting disables. Remove it, or set "
+                            + "management.tcp.port = none");
         }
         if (listens(Options.PROMETHEUS)) {
             refuse(
@@ -50,8 +50,8 @@ final class AccessRestrictions {
             checkCertificates("ssl_options.", Options.TLS_OPTIONS);
             refuse(
                     given(key -> key.startsWith("trust_store.")),
-                    "there is no trust store, so client certificates would not be checked against its list. Remove"
-                            + " it, and use ssl_options.cacertfile with verify_peer");
+                    "the trust store is not supported, so client certificates would not be checked against it. Remove it,"
+                            + " and use ssl_options.cacertfile with verify_peer");
         }
         checkCertificates("management.listener.ssl_opts.", Options.MANAGEMENT.tls());
         for (TlsOptions tls : List.of(Options.TLS_OPTIONS, Options.MANAGEMENT.tls(), Options.PROMETHEUS.tls())) {
@@ -72,13 +72,13 @@ final class AccessRestrictions {
         }
         refuse(
                 switchedOn(prefix + "crl_check"),
-                "revocation lists are not checked, so revoked client certificates would be accepted. Remove it to"
-                        + " accept that");
+                "certificate revocation lists are not supported, so revoked client certificates would be accepted. "
+                        + "Remove the setting to start without that check");
         if (!settings.isSet(tls.authorities())) {
             refuse(
                     given(key -> key.startsWith(prefix + "cacerts.")),
-                    "inline authorities are not read, so every public authority would be trusted. Put them into "
-                            + tls.authorities().key());
+                    "inline CA certificates are not supported, so every public CA would be trusted. Put them in a file "
+                            + "and set " + tls.authorities().key());
         }
     }
 
@@ -90,8 +90,8 @@ final class AccessRestrictions {
         if (!usable) {
             refuse(
                     backends,
-                    "no listed backend is supported. JumpMQ has only the internal backend, whose users, such as guest,"
-                            + " would get in although it is not listed. To use them, add " + prefix + "N = internal");
+                    "no listed backend is supported. JumpMQ has only the internal backend, whose users, such as guest, "
+                            + "could log in although it is not listed. To use them, add " + prefix + "N = internal");
         }
     }
 

@@ -8,105 +8,111 @@ public final class ClusterOptions {
             "cluster.port",
             Kind.address(),
             null,
-            "Where other nodes of the cluster reach this one: a port, perhaps with an address; 25672 unless set. A node"
-                    + " that has none of cluster.port, cluster.join and cluster.secret_file is on its own, and opens no"
-                    + " such port.");
+            "The listener for inter-node traffic. Default: 25672. If none of cluster.port, cluster.join and "
+                    + "cluster.secret_file is set, the node runs standalone and does not open this port.");
 
     public static final Option<String> HOST = new Option<>(
             "cluster.host",
-            Kind.text("a host's name or address"),
+            Kind.text("a host name or IP address"),
             null,
-            "Under which name other nodes find this machine. Unset, it is the address in cluster.port; or else its address with dns"
-                    + " discovery, its pod's DNS name with k8s, and the machine's name otherwise.");
+            "The host name that other nodes use to reach this node. Default: the address in cluster.port;"
+                    + " otherwise this machine's address with dns discovery, the pod's DNS name with k8s discovery,"
+                    + " or else this machine's host name.");
 
     public static final Option<String> JOIN = new Option<>(
             "cluster.join",
-            Kind.text("HOST:PORT, or several with commas between them"),
+            Kind.text("a comma-separated list of HOST:PORT"),
             null,
-            "Nodes of the cluster that a new node joins; one that answers is enough. A node that belongs to a cluster"
-                    + " already comes back to it, whatever this says. Without it, a new node is the first of its cluster.");
+            "Seed nodes that a new node contacts to join their cluster; one reachable node is enough. A"
+                    + " node that is already a cluster member ignores this and rejoins its own cluster. If unset, a"
+                    + " new node forms a new cluster.");
 
     public static final Option<String> SECRET_FILE = new Option<>(
             "cluster.secret_file",
-            Kind.text("a file's path"),
+            Kind.text("a file path"),
             null,
-            "A file with the secret that all nodes of the cluster know, and nobody else. The first node makes one when there"
-                    + " is none. The environment variable JUMPMQ_CLUSTER_SECRET can hold the secret itself instead.");
+            "The file with the shared secret that nodes use to authenticate each other, like RabbitMQ's"
+                    + " Erlang cookie. The first node generates it if it is missing. Alternatively, put the secret"
+                    + " itself in the environment variable JUMPMQ_CLUSTER_SECRET.");
 
     public static final Option<String> MINORITY = new Option<>(
             "cluster.minority",
             Kind.choice("serve", "pause"),
             "serve",
-            "What a node does that reaches too few others to agree on changes. serve: its clients publish and consume as"
-                    + " before, and changes are refused. pause: it closes their connections and lets none in until it is over.");
+            "What a node does in a minority partition, where it has no quorum. serve: clients keep publishing and"
+                    + " consuming, but declarations and other changes are refused. pause: the node closes client "
+                    + "connections and refuses new ones until it has a quorum again.");
 
     public static final Option<String> AWAIT = new Option<>(
             "cluster.await",
             Kind.choice("self", "all"),
             "self",
-            "Which nodes must have applied a declaration, binding or other change for it to succeed. self: the node that answers."
-                    + " all: every reachable node, within 3 seconds. The argument x-await overrides it. See also"
-                    + " cluster.propagation_timeout.");
+            "Which nodes must apply a declaration, binding or other change before it succeeds. self: the node "
+                    + "that handles the request. all: every reachable node, within 3 seconds. The x-await argument "
+                    + "overrides this. See also cluster.propagation_timeout.");
 
     public static final Option<Integer> PROPAGATION_TIMEOUT = new Option<>(
             "cluster.propagation_timeout",
             Kind.wholeNumber(0, 3_000),
             null,
-            "How long, in milliseconds, the answer to a change waits for the other reachable nodes to apply it, so that all nodes"
-                    + " route by it; the change succeeds even if a node is late. 0 turns the wait off. Unset, it is 900, or 0 if"
-                    + " cluster.await = self is set explicitly.");
+            "How long, in milliseconds, the reply to a change waits for the other reachable nodes to"
+                    + " apply it, so that all nodes route the same way. The change succeeds even if a node is late."
+                    + " 0 disables the wait. Default: 900, or 0 if cluster.await = self is set explicitly.");
 
     public static final Option<Integer> EXCLUSIVE_QUEUE_TIMEOUT = new Option<>(
             "cluster.exclusive_queue_timeout",
             Kind.timeout(),
             20_000,
-            "How long, in milliseconds, a node may be unreachable before the majority deletes its exclusive queues, which frees"
-                    + " their names and their share of each ring. If the node was only cut off, it closes their owners' connections"
-                    + " with 320 when it is back. 0 or infinity turns this off. The leader's value applies: set it on all nodes.");
+            "How long, in milliseconds, a node may be unreachable before the majority deletes its"
+                    + " exclusive queues, which frees their names and their share of each ring. If the node was only"
+                    + " partitioned, it closes the owning connections with reply code 320 when it rejoins. 0 or"
+                    + " infinity disables this. The cluster leader's value applies, so set it on all nodes.");
 
     public static final Option<String> LEADER_LOCATOR = new Option<>(
             "queue_leader_locator",
             Kind.choice("client-local", "balanced"),
             null,
-            "Where queues are at home that are declared on this node, unless x-queue-leader-locator or a policy says so:"
-                    + " there, or on the node that is home to the fewest. Unset, it is client-local.");
+            "Where a queue declared through this node is placed, unless x-queue-leader-locator or a policy "
+                    + "overrides it. client-local (the default): on this node. balanced: on the node with the fewest "
+                    + "queues.");
 
     /** Its older name. */
     public static final Option<String> MASTER_LOCATOR = new Option<>(
             "queue_master_locator",
             Kind.choice("client-local", "min-masters", "random"),
             null,
-            "An older name for queue_leader_locator, which comes before it: min-masters and random mean balanced.");
+            "Older name of queue_leader_locator, which takes precedence. min-masters and random mean balanced.");
 
     /** RabbitMQ's name for {@link #MINORITY}. */
     public static final Option<String> PARTITIONS = new Option<>(
             "cluster_partition_handling",
             Kind.choice("ignore", "autoheal", "pause_minority", "pause_if_all_down"),
             null,
-            "RabbitMQ's name for cluster.minority, which comes before it: pause_minority means pause, all others serve.");
+            "RabbitMQ's name for cluster.minority, which takes precedence. pause_minority means pause; all other "
+                    + "values mean serve.");
 
     public static final Option<String> CERTIFICATES = file(
-            "certfile",
-            "This node's certificate chain, in PEM. With it, links"
-                    + " between nodes use TLS, and nodes show each other certificates.");
+            "certfile", "This node's certificate chain, in PEM format. Setting it enables mutual TLS between nodes.");
 
-    public static final Option<String> KEY = file("keyfile", "Its private key, in PEM (PKCS #8).");
+    public static final Option<String> KEY =
+            file("keyfile", "The private key of this node's certificate, in PEM format (PKCS #8, unencrypted).");
 
     public static final Option<String> AUTHORITIES =
-            file("cacertfile", "The authorities whose certificates make a node one of the cluster, in PEM.");
+            file("cacertfile", "The CA certificates used to verify other nodes, in PEM format.");
 
     private static Option<String> file(String name, String meaning) {
-        return new Option<>("cluster.ssl_options." + name, Kind.text("a file's path"), null, meaning);
+        return new Option<>("cluster.ssl_options." + name, Kind.text("a file path"), null, meaning);
     }
 
     public static final Option<String> DISCOVERY = new Option<>(
             "cluster_formation.peer_discovery_backend",
             backend(),
             "classic_config",
-            "How a new node finds the others. classic_config: by the list cluster_formation.classic_config.nodes.*. dns: by the"
-                    + " addresses of cluster_formation.dns.hostname. k8s: by the DNS names of the pods of its StatefulSet, without the"
-                    + " Kubernetes API. The first of them founds the cluster and the others join it, in whatever order they start."
-                    + " cluster.join overrides this.");
+            "The peer discovery mechanism. classic_config: the nodes listed in"
+                    + " cluster_formation.classic_config.nodes.*. dns: the addresses of"
+                    + " cluster_formation.dns.hostname. k8s: the DNS names of the StatefulSet's pods, without the"
+                    + " Kubernetes API. The first node of the list forms the cluster and the others join it,"
+                    + " whatever order they start in. cluster.join overrides this.");
 
     /** RabbitMQ's words, with or without the prefix of its plugins' names. */
     private static Kind<String> backend() {
@@ -122,45 +128,45 @@ public final class ClusterOptions {
             "cluster_formation.target_cluster_size_hint",
             Kind.wholeNumber(0, 1_000),
             null,
-            "With dns or k8s discovery: how many nodes the first one must see before it founds a cluster. Unset, it founds one when"
-                    + " DNS has not changed for 10 seconds, even if it sees only itself.");
+            "With dns or k8s discovery: how many nodes the first node must discover before it forms a cluster. If"
+                    + " unset, it forms one once DNS has not changed for 10 seconds, even if it finds only itself.");
 
     public static final Option<Integer> K8S_FIRST_ORDINAL = new Option<>(
             "cluster_formation.k8s.ordinal_start",
             Kind.wholeNumber(0, 1_000_000),
             0,
-            "The first ordinal of the StatefulSet. Only the pod that has it founds a cluster.");
+            "The first ordinal of the StatefulSet. Only the pod with this ordinal forms a new cluster.");
 
     public static final Option<String> K8S_SEED = new Option<>(
             "cluster_formation.k8s.seed_node",
             Kind.nodeName(),
             null,
-            "The node that founds the cluster, as NAME@HOST, in place of the pod with the first ordinal.");
+            "The node that forms the cluster, as NAME@HOST, instead of the pod with the first ordinal.");
 
     public static final Option<String> K8S_SUFFIX = new Option<>(
             "cluster_formation.k8s.hostname_suffix",
             Kind.text("a domain such as .mq.default.svc.cluster.local"),
             null,
-            "What follows a pod's name in DNS, if nodename does not include it. Unset, it is K8S_HOSTNAME_SUFFIX, the name of the"
-                    + " service, or the domain of the pod's full host name.");
+            "The DNS suffix appended to pod names, if nodename does not include it. Default: K8S_HOSTNAME_SUFFIX,"
+                    + " the service name, or the domain of the pod's fully qualified host name.");
 
     public static final Option<String> K8S_SERVICE = new Option<>(
             "cluster_formation.k8s.service_name",
-            Kind.text("a service's name"),
+            Kind.text("a service name"),
             null,
-            "The headless service of the StatefulSet, if there is no suffix. Unset, it is K8S_SERVICE_NAME.");
+            "The StatefulSet's headless service, used if no suffix is set. Default: K8S_SERVICE_NAME.");
 
     public static final Option<String> NODES = new Option<>(
             "cluster_formation.classic_config.nodes.*",
-            Kind.text("NAME@HOST, or NAME@HOST:PORT with its cluster port"),
+            Kind.text("NAME@HOST, or NAME@HOST:PORT with the node's cluster port"),
             null,
-            "All nodes that the cluster begins with, this one among them.");
+            "The initial cluster members, including this node: one setting per node.");
 
     public static final Option<String> DNS_NAME = new Option<>(
             "cluster_formation.dns.hostname",
-            Kind.text("a host's name"),
+            Kind.text("a host name"),
             null,
-            "A name whose addresses are those of all nodes that the cluster begins with.");
+            "A DNS name that resolves to the addresses of all initial cluster members.");
 
     private ClusterOptions() {}
 

@@ -92,7 +92,7 @@ final class ConfFile {
         try {
             lines = TextFile.read(file).lines();
         } catch (NoSuchFileException e) {
-            problems.error("there is no configuration file " + file);
+            problems.error("configuration file " + file + " not found");
             return;
         } catch (IOException e) {
             problems.error("cannot read the configuration file " + file + ": " + TextFile.reason(e));
@@ -171,7 +171,7 @@ final class ConfFile {
         while (found.find()) {
             String variable = variables.get(found.group(1));
             if (variable == null) {
-                problems.error(where + ": there is no environment variable " + found.group(1));
+                problems.error(where + ": environment variable " + found.group(1) + " is not set");
                 return null;
             }
             found.appendReplacement(filled, Matcher.quoteReplacement(variable));

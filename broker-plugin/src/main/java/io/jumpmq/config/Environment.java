@@ -85,8 +85,9 @@ final class Environment {
                 if (!isInjected(name, value)) {
                     ours(name, value);
                 } else if (Options.ofVariable(name) != null) {
-                    problems.warning("The environment variable " + name + " is taken for what Kubernetes tells about a"
-                            + " service of that name, and sets nothing");
+                    problems.warning(
+                            "The environment variable " + name
+                                    + " is ignored: it looks like a variable that Kubernetes injects for a service of that name");
                 }
             }
         });
@@ -102,7 +103,8 @@ final class Environment {
         if (option != null) {
             settings.set(name, option.key(), value);
         } else if (!secretFromFile(name, Options.ofVariable(withoutFile(name)))) {
-            problems.error("the environment variable " + name + " names no setting; 'jumpmq config' lists them");
+            problems.error(
+                    "the environment variable " + name + " matches no setting; 'jumpmq config' lists all settings");
         }
     }
 
@@ -117,9 +119,9 @@ final class Environment {
                 && !WITHOUT_EFFECT.matcher(name).matches()) {
             if (GRAVE.matcher(name).matches()) {
                 problems.error("the environment variable " + name
-                        + " is not supported: put what it means into the configuration file, and remove it");
+                        + " is not supported: unset it and use the equivalent setting in the configuration file");
             } else {
-                problems.warning("The environment variable " + name + " has no effect here");
+                problems.warning("The environment variable " + name + " has no effect in JumpMQ");
             }
         }
     }
@@ -135,7 +137,7 @@ final class Environment {
         }
         String file = environment.getOrDefault(name, "");
         if (environment.containsKey(withoutFile(name))) {
-            problems.error("both " + withoutFile(name) + " and " + name + " are set: only one can hold");
+            problems.error("both " + withoutFile(name) + " and " + name + " are set: unset one of them");
             return true;
         }
         try {

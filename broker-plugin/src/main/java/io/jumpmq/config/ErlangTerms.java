@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 /** RabbitMQ's configuration in Erlang's term format. JumpMQ does not read it, but recognises it in order to say so. */
 final class ErlangTerms {
     static final String NOT_READ =
-            " is in Erlang's term format (rabbitmq.config, advanced.config), which JumpMQ does not"
-                    + " read: rewrite its settings as lines of key = value; 'jumpmq config' lists them";
+            " is in Erlang's term format (rabbitmq.config, advanced.config), which JumpMQ does not read: rewrite "
+                    + "its settings as lines of key = value; 'jumpmq config' lists all settings";
 
     /** The files that RabbitMQ reads beside rabbitmq.conf, or in its place. */
     static final List<String> FILES = List.of("advanced.config", "rabbitmq.config");
@@ -67,9 +67,9 @@ final class ErlangTerms {
         Matcher backends = BACKENDS.matcher(terms);
         if (backends.find()
                 && !backends.group(1).replaceAll("\\{[^}]*}", "").contains("rabbit_auth_backend_internal")) {
-            problems.error(
-                    where + ": auth_backends: JumpMQ supports only rabbit_auth_backend_internal, and this list does"
-                            + " not allow it: its users, such as guest, would get in. Add it to the list to use them");
+            problems.error(where
+                    + ": auth_backends: JumpMQ supports only rabbit_auth_backend_internal, which this list omits, so its "
+                    + "users, such as guest, could log in unexpectedly. Add it to the list to use them");
         }
     }
 }

@@ -21,25 +21,25 @@ public record HttpOptions(
         String plain = prefix + ".tcp";
         String secured = prefix + ".ssl";
         return new HttpOptions(
-                new Option<>(
-                        plain + ".port",
-                        Kind.address(),
-                        new Address("", port),
-                        what + ": a port, perhaps with an address; 'none' for nowhere."),
+                new Option<>(plain + ".port", Kind.address(), new Address("", port), what + ". none disables it."),
                 host(plain),
                 new Option<>(
                         secured + ".port",
                         Kind.address(),
                         new Address("", tlsPort),
-                        "The same through TLS, if this or " + secured + ".certfile is set. There is nothing without"
-                                + " TLS then, unless " + plain + ".port or .ip is set, too."),
+                        "The HTTPS listener, enabled if this or " + secured
+                                + ".certfile is set. Plain HTTP is then disabled, unless " + plain
+                                + ".port or .ip is also set."),
                 host(secured),
                 TlsOptions.under(secured));
     }
 
     private static Option<String> host(String prefix) {
         return new Option<>(
-                prefix + ".ip", Kind.text("an address"), null, "The address for " + prefix + ".port; all by default.");
+                prefix + ".ip",
+                Kind.text("an address"),
+                null,
+                "The address that " + prefix + ".port binds to. Default: all interfaces.");
     }
 
     List<Option<?>> all() {

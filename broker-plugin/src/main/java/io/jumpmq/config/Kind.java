@@ -44,7 +44,7 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
     /** A bound, which files set very high to mean none: a larger number counts as the maximum. */
     static Kind<Integer> bound(int min, int max) {
         return new Kind<>(
-                "a whole number from " + min + " (at most " + max + " applies)",
+                "a whole number from " + min + " (capped at " + max + ")",
                 text -> (int) capped(text, min, max),
                 String::valueOf);
     }
@@ -67,7 +67,7 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
     /** Milliseconds, as a {@link #bound}; 0, or one of RabbitMQ's words, for a time that never passes. */
     static Kind<Long> timeout(long max) {
         return new Kind<>(
-                "a whole number from 0 (at most " + max + " applies), or one of undefined, false, infinity",
+                "a whole number from 0 (capped at " + max + "), or one of undefined, false, infinity",
                 text -> switch (text) {
                     case "undefined", "false", "infinity" -> 0L;
                     default -> capped(text, 0, max);
@@ -175,7 +175,7 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
     }
 
     static Kind<String> rotation() {
-        return matching("one of $H…, $D…, $W…, $M…, or nothing", "(\\$[HDWM][0-9DHM$]*)?");
+        return matching("one of $H…, $D…, $W…, $M…, or empty", "(\\$[HDWM][0-9DHM$]*)?");
     }
 
     private static Kind<String> matching(String what, String pattern) {

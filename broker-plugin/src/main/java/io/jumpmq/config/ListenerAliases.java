@@ -11,13 +11,13 @@ final class ListenerAliases {
             "management.listener.port",
             Kind.address(),
             null,
-            "The older name of management.tcp.port, or of management.ssl.port with management.listener.ssl = true.");
+            "Older name of management.tcp.port, or of management.ssl.port with management.listener.ssl = true.");
 
     private static final Option<String> HOST = new Option<>(
             "management.listener.ip",
             Kind.text("an address"),
             null,
-            "The older name of management.tcp.ip, or of management.ssl.ip with management.listener.ssl = true.");
+            "Older name of management.tcp.ip, or of management.ssl.ip with management.listener.ssl = true.");
 
     private static final Option<Boolean> SECURED = new Option<>(
             "management.listener.ssl",
@@ -29,7 +29,10 @@ final class ListenerAliases {
     private static final TlsOptions TLS = TlsOptions.under("management.listener.ssl_opts");
 
     private static final Option<String> NO_METRICS = new Option<>(
-            "prometheus.tcp.listener", Kind.choice("none"), null, "none: the same as prometheus.tcp.port = none.");
+            "prometheus.tcp.listener",
+            Kind.choice("none"),
+            null,
+            "Set to none to disable the plain HTTP metrics listener, like prometheus.tcp.port = none.");
 
     private ListenerAliases() {}
 

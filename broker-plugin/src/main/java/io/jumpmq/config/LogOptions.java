@@ -16,12 +16,17 @@ public record LogOptions(Option<String> level, Option<String> formatter) {
      */
     static LogOptions under(String prefix, String where) {
         return new LogOptions(
-                new Option<>(prefix + ".level", Kind.level(), "info", "What " + where + " is told."),
+                new Option<>(
+                        prefix + ".level",
+                        Kind.level(),
+                        "info",
+                        "The minimum level of messages logged to " + where + "."),
                 new Option<>(
                         prefix + ".formatter",
                         Kind.choice("plaintext", "json"),
                         "plaintext",
-                        "How: in lines for people, or in JSON with RabbitMQ's fields, an object a line."));
+                        "The format of " + where
+                                + " log: plain text, or one JSON object per line with RabbitMQ's fields."));
     }
 
     List<Option<?>> all() {

@@ -15,61 +15,62 @@ public final class Options {
             "listeners.tcp.default",
             Kind.address(),
             new Address("", 5672),
-            "Where to listen for AMQP; 'none' for nowhere, 0 for a free port.");
+            "The AMQP listener. none disables it; port 0 picks a free port.");
 
     public static final Option<Address> MORE_TCP = new Option<>(
-            "listeners.tcp.*",
-            Kind.address(),
-            null,
-            "More addresses to listen on: listeners.tcp.1, listeners.tcp.2, …");
+            "listeners.tcp.*", Kind.address(), null, "Additional AMQP listeners: listeners.tcp.1, listeners.tcp.2, …");
 
-    public static final Option<String> NO_TCP =
-            new Option<>("listeners.tcp", Kind.choice("none"), null, "none: nowhere without TLS.");
+    public static final Option<String> NO_TCP = new Option<>(
+            "listeners.tcp", Kind.choice("none"), null, "Set to none to disable all plain (non-TLS) AMQP listeners.");
 
-    public static final Option<String> NO_TLS =
-            new Option<>("listeners.ssl", Kind.choice("none"), null, "none: nowhere with TLS.");
+    public static final Option<String> NO_TLS = new Option<>(
+            "listeners.ssl", Kind.choice("none"), null, "Set to none to disable all AMQPS (TLS) listeners.");
 
     public static final Option<Address> MORE_TLS = new Option<>(
             "listeners.ssl.*",
             Kind.address(),
             null,
-            "More addresses to listen on through TLS: listeners.ssl.1, listeners.ssl.2, …");
+            "Additional AMQPS (TLS) listeners: listeners.ssl.1, listeners.ssl.2, …");
 
     public static final Option<Address> TLS = new Option<>(
             "listeners.ssl.default",
             Kind.address(),
             Address.NONE,
-            "Where to listen for AMQP through TLS, by custom 5671; needs ssl_options.certfile and .keyfile.");
+            "The AMQPS (TLS) listener, usually on port 5671. Requires ssl_options.certfile and "
+                    + "ssl_options.keyfile.");
 
     public static final TlsOptions TLS_OPTIONS = TlsOptions.under("ssl_options");
 
-    public static final Option<String> DEFAULT_USER =
-            new Option<>("default_user", Kind.text("a name"), "guest", "The user that a new, empty broker has.");
+    public static final Option<String> DEFAULT_USER = new Option<>(
+            "default_user", Kind.text("a name"), "guest", "The user created when a broker starts for the first time.");
 
     public static final Option<String> DEFAULT_PASSWORD =
-            new Option<>("default_pass", Kind.text("a password"), "guest", "That user's password.");
+            new Option<>("default_pass", Kind.text("a password"), "guest", "The password of default_user.");
 
-    public static final Option<String> DEFAULT_VHOST =
-            new Option<>("default_vhost", Kind.text("a name"), "/", "The virtual host that a new, empty broker has.");
+    public static final Option<String> DEFAULT_VHOST = new Option<>(
+            "default_vhost",
+            Kind.text("a name"),
+            "/",
+            "The virtual host created when a broker starts for the first time.");
 
     public static final Option<String> DEFAULT_QUEUE_TYPE = new Option<>(
             "default_queue_type",
             Kind.choice("classic", "quorum"),
             null,
-            "What durable queues are whose declaration does not say it, in virtual hosts made from now on that have no"
-                    + " default of their own.");
+            "The type of durable queues declared without x-queue-type. Applies to virtual hosts that are created "
+                    + "after it is set and have no default queue type of their own.");
 
     public static final Option<Integer> DEFAULT_DELIVERY_LIMIT = new Option<>(
             "jumpmq.quorum_queue.default_delivery_limit",
             Kind.wholeNumber(-1, Integer.MAX_VALUE),
             -1,
-            "The delivery limit of this node's quorum queues that get none from an argument or a policy. -1 is no limit;"
-                    + " RabbitMQ 4 uses 20. Set the same value on all nodes.");
+            "The delivery limit of this node's quorum queues, unless an argument or a policy sets one. -1 means "
+                    + "no limit; RabbitMQ 4 uses 20. Set the same value on all nodes.");
     public static final Option<Boolean> DEFAULT_TAGS = new Option<>(
             "default_user_tags.*",
             Kind.truth(),
             null,
-            "Tags of that user; default_user_tags.administrator = true unless others are named.");
+            "The tags of default_user. If none is set, default_user_tags.administrator = true applies.");
 
     public static final Option<String> DEFAULT_CONFIGURE = permission("configure");
 
@@ -82,206 +83,216 @@ public final class Options {
                 "default_permissions." + operation,
                 Kind.pattern(),
                 ".*",
-                "The names of what that user may " + operation + ", as a pattern.");
+                "The " + operation + " permission of default_user: a pattern for queue and exchange names.");
     }
 
     public static final Option<Boolean> LOOPBACK_USERS = new Option<>(
             "loopback_users.*",
             Kind.truth(),
             null,
-            "Users who may log in from this machine only: loopback_users.NAME = true. 'guest' is one unless set to"
-                    + " false; loopback_users = none lifts it for all.");
+            "Users who may connect only from localhost: loopback_users.NAME = true. By default this is guest; "
+                    + "set loopback_users.guest = false to let it connect from any host.");
 
-    public static final Option<String> NO_LOOPBACK_USERS =
-            new Option<>("loopback_users", Kind.choice("none"), null, "none: every user may log in from everywhere.");
+    public static final Option<String> NO_LOOPBACK_USERS = new Option<>(
+            "loopback_users",
+            Kind.choice("none"),
+            null,
+            "Set to none to let every user, including guest, connect from any host.");
 
     public static final Option<Integer> HEARTBEAT = new Option<>(
             "heartbeat",
             Kind.wholeNumber(0, MAX_PORTABLE_INT),
             60,
-            "The heartbeat interval suggested to clients, in seconds; 0 for none.");
+            "The heartbeat timeout proposed to clients, in seconds. 0 proposes no heartbeats.");
 
     public static final Option<Integer> FRAME_MAX =
-            new Option<>("frame_max", Kind.wholeNumber(4096, 1 << 30), 131_072, "The largest frame, in bytes.");
+            new Option<>("frame_max", Kind.wholeNumber(4096, 1 << 30), 131_072, "The maximum frame size, in bytes.");
 
     public static final Option<Integer> CHANNEL_MAX = new Option<>(
             "channel_max",
             Kind.wholeNumber(0, MAX_PORTABLE_INT),
             2047,
-            "The most channels of a connection; 0 for the protocol's own limit.");
+            "The maximum number of channels per connection. 0 means the protocol's limit.");
 
     public static final Option<Integer> CONNECTION_MAX = new Option<>(
-            "connection_max", Kind.boundOrInfinity(1, 1_000_000), 100_000, "The most connections at a time.");
+            "connection_max",
+            Kind.boundOrInfinity(1, 1_000_000),
+            100_000,
+            "The maximum number of concurrent client connections to this node.");
 
     public static final Option<Integer> HANDSHAKE_TIMEOUT = new Option<>(
             "handshake_timeout",
             Kind.bound(1, Integer.MAX_VALUE),
             10_000,
-            "How long a client may take to open its connection, in milliseconds.");
+            "The time allowed for the connection handshake, in milliseconds.");
 
     public static final Option<Integer> SEND_TIMEOUT = new Option<>(
             "tcp_listen_options.send_timeout",
             Kind.timeout(),
             30_000,
-            "A client that does not read is closed when no byte could be sent to it for so long, in milliseconds; 0 for never.");
+            "A connection is closed if its client reads nothing, so that no data can be sent, for this many "
+                    + "milliseconds. 0 disables the timeout.");
 
     public static final Option<Long> CONSUMER_TIMEOUT = new Option<>(
             "consumer_timeout",
             Kind.timeout(TEN_YEARS_MILLIS),
             1_800_000L,
-            "How long a consumer may take to acknowledge a delivery, in milliseconds; 0: for ever.");
+            "The delivery acknowledgement timeout, in milliseconds. 0 disables it.");
 
-    public static final Option<Long> MAX_MESSAGE_SIZE =
-            new Option<>("max_message_size", Kind.bytes(1, 512L << 20), 16L << 20, "The largest message body.");
+    public static final Option<Long> MAX_MESSAGE_SIZE = new Option<>(
+            "max_message_size", Kind.bytes(1, 512L << 20), 16L << 20, "The maximum size of a message body.");
 
     public static final Option<Boolean> OLD_ADDRESSES = new Option<>(
             "deprecated_features.permit.amqp_address_v1",
             Kind.truth(),
             true,
-            "Whether clients of AMQP 1.0 may use the addresses of RabbitMQ 3, such as /queue/NAME, beside /queues/NAME.");
+            "Whether AMQP 1.0 clients may use RabbitMQ 3's address format (v1), such as /queue/NAME, as well as "
+                    + "/queues/NAME.");
 
     public static final Option<Double> MEMORY_SHARE = new Option<>(
             "vm_memory_high_watermark.relative",
             Kind.decimal(0, 0.9),
             0.4,
-            "The share of the Java heap that messages may take; beyond it publishers wait. With 0 all do.");
+            "The fraction of the Java heap that messages may use before the memory alarm blocks publishers. 0 "
+                    + "blocks all publishers.");
 
     public static final Option<Long> MEMORY_BYTES = new Option<>(
             "vm_memory_high_watermark.absolute",
             Kind.bytes(1 << 20, Long.MAX_VALUE),
             null,
-            "The same in bytes; it comes before the share.");
+            "The memory high watermark in bytes. Takes precedence over vm_memory_high_watermark.relative.");
 
     public static final Option<Long> DISK_FREE = new Option<>(
             "disk_free_limit.absolute",
             Kind.bytes(0, Long.MAX_VALUE),
             50_000_000L,
-            "Publishers wait while the disk has less than this left.");
+            "The disk alarm blocks publishers while free disk space is below this limit.");
 
     public static final Option<Double> DISK_FREE_SHARE = new Option<>(
             "disk_free_limit.relative",
             Kind.decimal(0, 100),
             null,
-            "The same as a multiple of the machine's memory, or the container's; disk_free_limit.absolute comes before"
-                    + " it.");
+            "The free disk space limit as a multiple of the machine's or container's memory. "
+                    + "disk_free_limit.absolute takes precedence.");
 
     public static final Option<String> NODE_NAME = new Option<>(
             "nodename",
             Kind.nodeName(),
             "jumpmq",
-            "What the node is called: NAME@HOST, or a name that this machine's is put behind. Tools that look for"
-                    + " rabbit@HOST want nodename = rabbit.");
+            "The node name: NAME@HOST, or NAME, to which @ and this machine's host name are appended. For tools "
+                    + "that expect rabbit@HOST, set nodename = rabbit.");
 
     public static final Option<String> EXACT_NODE_NAME = new Option<>(
             "jumpmq.node_name",
             Kind.nodeName(),
             null,
-            "The same, exactly so, with nothing put behind it: for several nodes on one machine. No two nodes of a cluster may"
-                    + " have the same name. It comes before nodename.");
+            "The exact node name, with no host name appended; useful for several nodes on one machine. It must be"
+                    + " unique in the cluster. Takes precedence over nodename.");
 
     public static final Option<String> DATA_DIRECTORY = new Option<>(
             "jumpmq.data_dir",
-            Kind.text("a directory's path"),
+            Kind.text("a directory path"),
             "data",
-            "Where durable queues and persistent messages are kept. It is made when it is missing.");
+            "The data directory, which stores definitions and persistent messages. It is created if it is "
+                    + "missing.");
 
     public static final Option<String> PLUGINS_DIRECTORY = new Option<>(
             "jumpmq.plugins_dir",
-            Kind.text("a directory's path"),
+            Kind.text("a directory path"),
             null,
-            "Where the jars of plugins are, which bring types of exchanges (see plugins.md). Unset, it is the directory plugins"
-                    + " beside jumpmq.data_dir, if there is one. Changes take effect at the next start.");
+            "The directory of plugin jars, which add exchange types (see plugins.md). Default: the plugins "
+                    + "directory next to jumpmq.data_dir, if it exists. Changes take effect at the next start.");
 
     public static final Option<String> STORE_SYNC = new Option<>(
             "jumpmq.store.sync",
             Kind.choice("always", "interval"),
             "always",
-            "always: what is confirmed is on the disk. interval: it is flushed every jumpmq.store.sync_interval; what"
-                    + " was confirmed since may be lost when the machine, not just the process, dies.");
+            "When writes are flushed to disk (fsync). always: before the publisher confirm. interval:"
+                    + " every jumpmq.store.sync_interval; messages confirmed since the last flush survive a process"
+                    + " crash, but may be lost in a power failure or operating system crash.");
 
     public static final Option<Integer> STORE_INTERVAL = new Option<>(
             "jumpmq.store.sync_interval",
             Kind.wholeNumber(1, 60_000),
             200,
-            "How often is flushed with jumpmq.store.sync = interval, in milliseconds.");
+            "The flush interval for jumpmq.store.sync = interval, in milliseconds.");
 
     public static final Option<Boolean> STORE_WRITE_BEHIND = new Option<>(
             "jumpmq.store.write_behind",
             Kind.truth(),
             true,
-            "true: a persistent message may wait up to 45 ms for its consumer's acknowledgement, which saves writing it; it"
-                    + " is confirmed once it is acknowledged or on disk. false: every persistent message is written at once.");
+            "true: a persistent message may wait up to 45 ms for its consumer's acknowledgement, which"
+                    + " avoids the write; it is confirmed once it is acknowledged or on disk. false: every"
+                    + " persistent message is written immediately.");
     public static final Option<String> STORE_ON_DAMAGE = new Option<>(
             "jumpmq.store.on_damage",
             Kind.choice("quarantine", "stop"),
             "quarantine",
-            "What a queue does with a message that cannot be read any more. quarantine: it goes on behind it. stop: it"
-                    + " delivers nothing from there on, until it is purged. Either way the message is reported, and what is"
-                    + " left of it kept.");
+            "What a queue does when a stored message is corrupt. quarantine: skip it and continue. stop:"
+                    + " stop delivering at that message until the queue is purged. Either way, the damage is"
+                    + " reported and the remaining bytes are kept.");
 
     public static final Option<Long> STORE_SEGMENT = new Option<>(
             "jumpmq.store.segment_size",
             Kind.bytes(4L << 20, 1L << 30),
             64L << 20,
-            "Size of a file of the message log; one is always ready in advance.");
+            "The size of a segment file of the message log. One spare segment is always preallocated.");
 
     public static final HttpOptions MANAGEMENT =
-            HttpOptions.under("management", "Where the HTTP API and the web pages are", 15_672, 15_671);
+            HttpOptions.under("management", "The HTTP listener for the management UI and HTTP API", 15_672, 15_671);
 
-    public static final HttpOptions PROMETHEUS =
-            HttpOptions.under("prometheus", "Where Prometheus finds metrics, without a login", 15_692, 15_691);
+    public static final HttpOptions PROMETHEUS = HttpOptions.under(
+            "prometheus", "The HTTP listener for Prometheus metrics, which needs no login", 15_692, 15_691);
 
     public static final Option<String> MANAGEMENT_PATH = new Option<>(
-            "management.path_prefix",
-            Kind.path(),
-            "",
-            "What the paths of the HTTP API and of the web pages begin with, such as /jumpmq.");
+            "management.path_prefix", Kind.path(), "", "The path prefix of the management UI and HTTP API.");
 
     public static final Option<String> CORS_ORIGINS = new Option<>(
             "management.cors.allow_origins.*",
             Kind.origin(),
             null,
-            "Pages of other origins that may use the HTTP API from a browser, with all that its user may:"
-                    + " management.cors.allow_origins.1, …. With * all may read, with a password of their own.");
+            "Origins that may call the HTTP API from a browser (CORS), with all of the user's"
+                    + " permissions: management.cors.allow_origins.1, … With *, any origin may read if it supplies"
+                    + " its own credentials.");
 
     public static final Option<Integer> CORS_MAX_AGE = new Option<>(
             "management.cors.max_age",
             Kind.bound(0, 86_400),
             1800,
-            "For how long a browser need not ask again whether they may, in seconds.");
+            "How long a browser may cache a CORS preflight response, in seconds.");
 
     public static final Option<String> PROMETHEUS_PATH =
-            new Option<>("prometheus.path", Kind.path(), "/metrics", "The path of the metrics.");
+            new Option<>("prometheus.path", Kind.path(), "/metrics", "The URL path of the Prometheus metrics.");
 
     public static final Option<String> DEFINITIONS = new Option<>(
             "load_definitions",
-            Kind.text("a file's path"),
+            Kind.text("a file path"),
             null,
-            "Definitions, in RabbitMQ's JSON, that are imported at each start, before clients are let in: a file, or a"
-                    + " directory with several, which come in the order of their names. A new broker has no default user"
-                    + " if they bring users.");
+            "A definitions file in RabbitMQ's JSON format, or a directory of them, imported in name order"
+                    + " at every start, before clients can connect. If the definitions include users, a new broker"
+                    + " does not create default_user.");
 
     public static final Option<String> DEFINITIONS_SOURCE = new Option<>(
             "definitions.import_backend",
             Kind.choice("local_filesystem"),
             "local_filesystem",
-            "Where definitions.local.path is.");
+            "The source of the definitions at definitions.local.path.");
 
     public static final Option<String> DEFINITIONS_PATH =
-            new Option<>("definitions.local.path", Kind.text("a path"), null, "The newer name of load_definitions.");
+            new Option<>("definitions.local.path", Kind.text("a path"), null, "Newer name of load_definitions.");
 
     public static final Option<String> MANAGEMENT_DEFINITIONS = new Option<>(
-            "management.load_definitions", Kind.text("a file's path"), null, "The older name of load_definitions.");
+            "management.load_definitions", Kind.text("a file path"), null, "Older name of load_definitions.");
 
     public static final Option<String> CLUSTER_NAME = new Option<>(
             "cluster_name",
             Kind.text("a name"),
             null,
-            "What the cluster is called, set at each start. Unset, it keeps the name that it was given (jumpmq ctl"
-                    + " set_cluster_name), and has its node's at first.");
+            "The cluster name, applied at every start. If unset, the cluster keeps its current name: initially "
+                    + "the node name, or the name set with jumpmq ctl set_cluster_name.");
 
     public static final Option<Boolean> LOG_CONSOLE =
-            new Option<>("log.console", Kind.truth(), true, "Whether the console is told what happens.");
+            new Option<>("log.console", Kind.truth(), true, "Whether to log to the console.");
 
     public static final Option<String> LOG_CONSOLE_STREAM = new Option<>(
             "log.console.stdio",
@@ -292,14 +303,18 @@ public final class Options {
     public static final LogOptions LOG_TO_CONSOLE = LogOptions.under("log.console", "the console");
 
     public static final Option<String> LOG_DIRECTORY = new Option<>(
-            "log.dir", Kind.text("a directory's path"), "log", "Where the log file is. It is made when it is missing.");
+            "log.dir",
+            Kind.text("a directory path"),
+            "log",
+            "The directory of the log file. It is created if it is missing.");
 
     public static final Option<String> LOG_FILE = new Option<>(
             "log.file",
-            Kind.text("a file's path, or false"),
+            Kind.text("a file path, or false"),
             null,
-            "The log file, in log.dir unless it begins with /; false for none. There is one, called as the node, if"
-                    + " another log.file setting or log.dir is set, or log.console = false.");
+            "The log file: an absolute path, or a path relative to log.dir. false disables it. If unset, a file "
+                    + "named after the node is written when log.dir or another log.file setting is set, or when "
+                    + "console logging is disabled.");
 
     public static final LogOptions LOG_TO_FILE = LogOptions.under("log.file", "the file");
 
@@ -307,29 +322,32 @@ public final class Options {
             "log.file.rotation.date",
             Kind.rotation(),
             "",
-            "When a new log file is begun, in RabbitMQ's words: $H0 each hour, $D0 each day, $W0 each week, $M1 each"
-                    + " month, at its beginning.");
+            "Rotates the log file by time, in RabbitMQ's notation: at the start of each hour ($H0), day ($D0), "
+                    + "week ($W0) or month ($M1).");
 
     public static final Option<Long> LOG_ROTATION_SIZE = new Option<>(
             "log.file.rotation.size",
             Kind.bytes(0, Long.MAX_VALUE),
             100L << 20,
-            "Beyond which a new log file is begun; 0 for never.");
+            "Rotates the log file when it exceeds this size. 0 disables rotation by size.");
 
-    public static final Option<Integer> LOG_ROTATION_COUNT =
-            new Option<>("log.file.rotation.count", Kind.bound(0, 10_000), 10, "How many older log files are kept.");
+    public static final Option<Integer> LOG_ROTATION_COUNT = new Option<>(
+            "log.file.rotation.count", Kind.bound(0, 10_000), 10, "The number of rotated log files to keep.");
 
-    public static final Option<Boolean> LOG_ROTATION_COMPRESS =
-            new Option<>("log.file.rotation.compress", Kind.truth(), false, "Whether those are compressed.");
+    public static final Option<Boolean> LOG_ROTATION_COMPRESS = new Option<>(
+            "log.file.rotation.compress", Kind.truth(), false, "Whether rotated log files are compressed.");
 
-    public static final Option<String> LOG_DEFAULT_LEVEL =
-            new Option<>("log.default.level", Kind.level(), "info", "What is logged at all.");
+    public static final Option<String> LOG_DEFAULT_LEVEL = new Option<>(
+            "log.default.level", Kind.level(), "info", "The minimum log level for all categories and outputs.");
 
     public static final Option<String> LOG_CONNECTION_LEVEL =
-            new Option<>("log.connection.level", Kind.level(), null, "The same for what connections do.");
+            new Option<>("log.connection.level", Kind.level(), null, "The minimum log level for connection events.");
 
     public static final Option<Integer> THREADS = new Option<>(
-            "jumpmq.threads", Kind.wholeNumber(1, 1024), null, "Event loops; as many as there are cores unless set.");
+            "jumpmq.threads",
+            Kind.wholeNumber(1, 1024),
+            null,
+            "The number of event loop threads. Default: the number of CPU cores.");
 
     /** In the order of the reference page. Families come after the keys that look like their members. */
     static final List<Option<?>> ALL = Stream.<List<Option<?>>>of(

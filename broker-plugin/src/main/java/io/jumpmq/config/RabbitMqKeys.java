@@ -59,7 +59,7 @@ final class RabbitMqKeys {
             List<Row> rows = new ArrayList<>();
             try (InputStream in = RabbitMqKeys.class.getResourceAsStream(TABLE)) {
                 if (in == null) {
-                    throw new IllegalStateException("there is no " + TABLE);
+                    throw new IllegalStateException("missing resource " + TABLE);
                 }
                 new String(in.readAllBytes(), UTF_8)
                         .lines()

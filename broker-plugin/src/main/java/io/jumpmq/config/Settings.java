@@ -77,8 +77,8 @@ public final class Settings {
                 case IGNORED -> problems.ignored(where + ": " + key);
                 case MISSED -> problems.missed(where + ": " + key, verdict.why());
                 case UNKNOWN ->
-                    problems.error(where + ": there is no setting " + TextFile.visible(key) + nearest(key)
-                            + "; 'jumpmq config' lists them");
+                    problems.error(where + ": unknown setting " + TextFile.visible(key) + nearest(key)
+                            + "; 'jumpmq config' lists all settings");
             }
             return this;
         }
@@ -86,7 +86,7 @@ public final class Settings {
         private void put(String where, Option<?> option, String key, String text) {
             try {
                 if (text.startsWith("encrypted:")) {
-                    throw new IllegalArgumentException("encrypted values cannot be read");
+                    throw new IllegalArgumentException("encrypted values are not supported");
                 }
                 Object value = option.kind().parse(text);
                 values.computeIfAbsent(option, unused -> new LinkedHashMap<>()).put(option.member(key), value);
@@ -150,8 +150,9 @@ public final class Settings {
 
         private void warnAboutPasswords() {
             if (values.containsKey(Options.DEFAULT_USER) && !values.containsKey(Options.DEFAULT_PASSWORD)) {
-                problems.warning("default_user is set and default_pass is not: a new broker's user has the password '"
-                        + Options.DEFAULT_PASSWORD.initial() + "', which everybody knows");
+                problems.warning(
+                        "default_user is set and default_pass is not: on a new broker, that user gets the well-known password"
+                                + " '" + Options.DEFAULT_PASSWORD.initial() + "'. Set default_pass");
             }
         }
     }

@@ -22,23 +22,25 @@ public record TlsOptions(
     /** Under RabbitMQ's names, which are the same behind any prefix. */
     static TlsOptions under(String prefix) {
         return new TlsOptions(
-                file(prefix + ".certfile", "The server's certificate chain, in PEM."),
-                file(prefix + ".keyfile", "Its private key, in PEM (PKCS #8)."),
-                file(prefix + ".cacertfile", "The authorities whose clients' certificates are trusted, in PEM."),
+                file(prefix + ".certfile", "The server certificate chain, in PEM format."),
+                file(
+                        prefix + ".keyfile",
+                        "The private key of the server certificate, in PEM format (PKCS #8, unencrypted)."),
+                file(prefix + ".cacertfile", "The CA certificates used to verify client certificates, in PEM format."),
                 new Option<>(
                         prefix + ".verify",
                         Kind.choice("verify_none", VERIFY),
                         "verify_none",
-                        "Whether a certificate that a client shows is checked."),
+                        "Whether client certificates are verified."),
                 new Option<>(
                         prefix + ".fail_if_no_peer_cert",
                         Kind.truth(),
                         false,
-                        "Whether clients without a certificate are turned away; only with verify_peer."));
+                        "Whether clients without a certificate are rejected. Applies only with verify_peer."));
     }
 
     private static Option<String> file(String key, String meaning) {
-        return new Option<>(key, Kind.text("a file's path"), null, meaning);
+        return new Option<>(key, Kind.text("a file path"), null, meaning);
     }
 
     List<Option<?>> all() {

@@ -69,7 +69,7 @@ public final class Authenticator {
 
     private Outcome byPassword(@Nullable Credentials credentials, Peer peer) {
         return credentials == null
-                ? guarded("", peer, () -> Outcome.refused("the response is malformed"))
+                ? guarded("", peer, () -> Outcome.refused("malformed SASL response"))
                 : guarded(credentials.name(), peer, () -> {
                     User user = users.apply(credentials.name());
                     return user != null && !user.password().matches(credentials.password())
@@ -84,8 +84,8 @@ public final class Authenticator {
         if (name == null) {
             return Outcome.refused(
                     certificate == null
-                            ? "the client has shown no certificate; ssl_options.verify = verify_peer asks for one"
-                            : "the certificate has no name where ssl_cert_login_from looks for one: "
+                            ? "the client presented no certificate; set ssl_options.verify = verify_peer to request one"
+                            : "the client certificate lacks the field that ssl_cert_login_from selects: "
                                     + DistinguishedName.of(certificate.getSubjectX500Principal()));
         }
         return guarded(name, peer, () -> admitted(users.apply(name), name, peer));
@@ -93,10 +93,10 @@ public final class Authenticator {
 
     private Outcome admitted(@Nullable User user, String name, Peer peer) {
         if (user == null) {
-            return Outcome.refused("there is no user '" + name + "'");
+            return Outcome.refused("unknown user '" + name + "'");
         } else if (loopbackUsers.contains(name) && !peer.address().isLoopbackAddress()) {
-            return Outcome.refused("user '" + name + "' may log in from this machine only, not from "
-                    + peer.address().getHostAddress());
+            return Outcome.refused("user '" + name + "' can only connect via localhost, not from "
+                    + peer.address().getHostAddress() + " (see loopback_users)");
         }
         return new Outcome(user, "", false);
     }
@@ -108,7 +108,7 @@ public final class Authenticator {
             return new Outcome(
                     null,
                     "too many failed logins as user '" + name + "' from " + address.getHostAddress()
-                            + ": wait a minute",
+                            + ": try again in a minute",
                     true);
         }
         Outcome outcome = login.get();

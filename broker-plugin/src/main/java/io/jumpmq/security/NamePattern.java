@@ -46,7 +46,7 @@ public final class NamePattern {
     private static NamePattern of(String text, int flags) {
         if (text.length() > MAX_CHARACTERS) {
             throw new PatternSyntaxException(
-                    "more than " + MAX_CHARACTERS + " characters", shortened(text), MAX_CHARACTERS);
+                    "the pattern is longer than " + MAX_CHARACTERS + " characters", shortened(text), MAX_CHARACTERS);
         }
         String java = PcreSyntax.toJava(text);
         try {
@@ -70,7 +70,7 @@ public final class NamePattern {
         private static final long serialVersionUID = 1L;
 
         TooCostlyException(NamePattern pattern) {
-            super("the pattern \"" + shortened(pattern.text()) + "\" takes too long");
+            super("the pattern \"" + shortened(pattern.text()) + "\" takes too long to match: simplify it");
         }
     }
 

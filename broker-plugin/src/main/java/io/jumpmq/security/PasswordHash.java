@@ -48,7 +48,7 @@ public final class PasswordHash {
     /** The hash of a password with the given salt of four bytes, which should be random. */
     public static PasswordHash of(String password, byte[] salt) {
         if (salt.length != SALT_BYTES) {
-            throw new IllegalArgumentException("a salt has " + SALT_BYTES + " bytes, not " + salt.length);
+            throw new IllegalArgumentException("a salt must be " + SALT_BYTES + " bytes, not " + salt.length);
         }
         byte[] hash = hash(Algorithm.SHA256, salt, password.getBytes(UTF_8));
         byte[] both = Arrays.copyOf(salt, SALT_BYTES + hash.length);
@@ -68,7 +68,7 @@ public final class PasswordHash {
         byte[] both = Base64.getDecoder().decode(base64);
         if (algorithm(both) == null) {
             throw new IllegalArgumentException(
-                    "a salted hash has 20 bytes by MD5, 36 by SHA-256 and 68 by SHA-512, not " + both.length);
+                    "a salted hash must be 20 bytes (MD5), 36 (SHA-256) or 68 (SHA-512), not " + both.length);
         }
         return new PasswordHash(both);
     }
@@ -110,7 +110,7 @@ public final class PasswordHash {
             digest.update(salt);
             return digest.digest(password);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java platform has no " + algorithm.platformName, e);
+            throw new IllegalStateException("this Java runtime does not support " + algorithm.platformName, e);
         }
     }
 

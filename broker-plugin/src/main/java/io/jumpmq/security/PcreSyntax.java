@@ -75,12 +75,14 @@ final class PcreSyntax {
             String max = count.group(3);
             if (Integer.parseInt(count.group(1)) > MAX_REPEATS
                     || (max != null && !max.isEmpty() && Integer.parseInt(max) > MAX_REPEATS)) {
-                throw wrong("a count above " + MAX_REPEATS, start);
+                throw wrong("repeat count above " + MAX_REPEATS, start);
             }
             out.append(count.group());
             at = count.end();
         } else if (text.startsWith("{,", start)) {
-            throw wrong("a count without its least number, which versions of RabbitMQ read differently", start);
+            throw wrong(
+                    "repeat count without a minimum, which RabbitMQ versions interpret differently; write {0,n}",
+                    start);
         } else {
             literal('{');
         }
@@ -99,7 +101,7 @@ final class PcreSyntax {
         }
         at++;
         if (take("#")) {
-            at = end(")", "a comment") + 1;
+            at = end(")", "comment") + 1;
         } else if (take("P<") || (text.startsWith("<", at) && isWord(at + 1) && take("<"))) {
             open(name(">"), start);
         } else if (take("'")) {
@@ -120,7 +122,7 @@ final class PcreSyntax {
     private void open(String name, int start) {
         groups++;
         if (names.putIfAbsent(name, groups) != null) {
-            throw wrong("two groups are called " + name, start);
+            throw wrong("duplicate group name " + name, start);
         }
         out.append("(?<g").append(groups).append('>');
     }
@@ -128,7 +130,7 @@ final class PcreSyntax {
     private void refer(String name, int start) {
         Integer group = names.get(name);
         if (group == null) {
-            throw wrong("there is no group called " + name + " before", start);
+            throw wrong("reference to undefined group " + name, start);
         }
         out.append("\\k<g").append(group).append('>');
     }
@@ -140,7 +142,7 @@ final class PcreSyntax {
         }
         int end = peek();
         if (at == from || (end != ')' && end != ':')) {
-            throw wrong("a group of a kind that is not supported", start);
+            throw wrong("unsupported group type", start);
         }
         out.append("(?").append(text, from, ++at);
     }
@@ -151,7 +153,7 @@ final class PcreSyntax {
         int start = at - 1;
         int c = next();
         switch (c) {
-            case END -> throw wrong("a backslash at the end", start);
+            case END -> throw wrong("trailing backslash", start);
             case 'Q' -> quoted();
             case 'E' -> {} // The end of nothing.
             case 'b' -> out.append("(?:(?<=\\w)(?!\\w)|(?<!\\w)(?=\\w))");
@@ -181,7 +183,7 @@ final class PcreSyntax {
 
     private void refer(int group, int start) {
         if (group < 1 || group > groups || afterDigits(at) > at) {
-            throw wrong("a reference to a group that has not begun before", start);
+            throw wrong("forward references to groups are not supported", start);
         }
         // In brackets of its own: what follows may be a digit.
         out.append("(?:\\").append(group).append(')');
@@ -257,7 +259,7 @@ final class PcreSyntax {
     private int control(int start) {
         int c = next();
         if (c < ' ' || c > '~') {
-            throw wrong("\\c needs a character", start);
+            throw wrong("\\c must be followed by a character", start);
         }
         return Character.toUpperCase(c) ^ 64;
     }
@@ -279,7 +281,7 @@ final class PcreSyntax {
         } catch (NumberFormatException e) {
             // Said below.
         }
-        throw wrong("'" + digits + "' is no character's number", start);
+        throw wrong("invalid character code '" + digits + "'", start);
     }
 
     // Classes.
@@ -307,7 +309,7 @@ final class PcreSyntax {
         if (high == END) { // A set: the hyphen is one.
             out.insert(before, "\\x{2d}");
         } else if (high < low) {
-            throw wrong("a range whose end comes before its beginning", range);
+            throw wrong("character range out of order", range);
         } else {
             out.append('-');
             literal(high);
@@ -318,7 +320,7 @@ final class PcreSyntax {
     private int readMember(int start) {
         int c = next();
         if (c == END) {
-            throw wrong("a class that is not closed", start);
+            throw wrong("unclosed character class", start);
         } else if (c == '[' && (peek() == ':' || peek() == '.' || peek() == '=') && isPosix()) {
             readPosix();
             return END;
@@ -330,12 +332,12 @@ final class PcreSyntax {
         if (escaped == 'b') {
             return 8;
         } else if (escaped == 'Q') {
-            throw wrong("\\Q in a class is not supported", escape);
+            throw wrong("\\Q in a character class is not supported", escape);
         } else if (escaped >= '1' && escaped <= '7') {
             at--;
             return number(digits(8, 3), 8, escape);
         } else if (escaped == END) {
-            throw wrong("a backslash at the end", escape);
+            throw wrong("trailing backslash", escape);
         }
         return set(escaped) ? END : character(escaped, escape);
     }
@@ -352,7 +354,7 @@ final class PcreSyntax {
         boolean negated = take("^");
         String set = POSIX.get(name(Character.toString(kind)));
         if (kind != ':' || set == null) {
-            throw wrong("there is no such POSIX class", start);
+            throw wrong("unknown POSIX class", start);
         }
         at++;
         out.append('\\')
@@ -397,7 +399,7 @@ final class PcreSyntax {
 
     /** What comes before an end, which is passed, too. */
     private String name(String end) {
-        int found = end(end, "a name");
+        int found = end(end, "group name");
         String name = text.substring(at, found);
         at = found + end.length();
         return name;
@@ -406,7 +408,7 @@ final class PcreSyntax {
     private int end(String end, String what) {
         int found = text.indexOf(end, at);
         if (found < 0) {
-            throw wrong(what + " without its end", at);
+            throw wrong("unterminated " + what, at);
         }
         return found;
     }

@@ -36,8 +36,8 @@ public final class HeldMemory {
         if (bytes > 0 && contentBytes + bytes > max) {
             throw new AmqpException(
                     ReplyCode.CONTENT_TOO_LARGE,
-                    "half-sent and uncommitted messages of this connection would take " + (contentBytes + bytes)
-                            + " bytes of memory, more than the " + max + " that one connection may hold");
+                    "partially received and uncommitted messages of this connection would use " + (contentBytes + bytes)
+                            + " bytes of memory, more than the limit of " + max + " per connection");
         }
         contentBytes += bytes;
     }
@@ -105,12 +105,12 @@ public final class HeldMemory {
 
     /** Why it ends its connection. */
     public String beyond() {
-        return "and all connections together more than the " + all.limitBytes() + " that they may";
+        return "and all connections together exceed their limit of " + all.limitBytes() + " bytes";
     }
 
     @Override
     public String toString() {
         return "this connection holds " + share.bytes()
-                + " bytes of memory in half-sent, uncommitted or unread messages";
+                + " bytes of memory in partially received, uncommitted or unread messages";
     }
 }

@@ -190,7 +190,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     public final void onTick(long nowMillis) {
         long handshakeMillis = context.settings().handshakeMillis();
         if (state.isHandshake() && nowMillis - context.bornMillis() > handshakeMillis) {
-            context.listener().failed("the handshake took longer than " + handshakeMillis + " ms");
+            context.listener().failed("handshake timed out after " + handshakeMillis + " ms (handshake_timeout)");
             close();
         }
         if (state.isOver()) {
@@ -198,8 +198,8 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         }
         tellMemory();
         if (memory.stalls()) {
-            endForMemory(
-                    "and has not got on for " + ConnectionMemory.PATIENCE_SECONDS + " s while others wait for memory");
+            endForMemory("and has made no progress for " + ConnectionMemory.PATIENCE_SECONDS
+                    + " s while other connections wait for memory");
         }
         state.onTick(nowMillis);
         if (!state.isOver() && !state.isHandshake()) {

@@ -42,7 +42,8 @@ public final class ProtocolNegotiation implements Connection {
         context.output()
                 .reserve(Protocol.HEADER_BYTES)
                 .writeLong(protocols.get(0).header());
-        end("not the protocol " + protocols.stream().map(Protocol::name).collect(Collectors.joining(" or ")));
+        end("unsupported protocol header; expected "
+                + protocols.stream().map(Protocol::name).collect(Collectors.joining(" or ")));
     }
 
     private void end(String why) {
@@ -72,7 +73,7 @@ public final class ProtocolNegotiation implements Connection {
     public void onTick(long nowMillis) {
         long handshakeMillis = context.settings().handshakeMillis();
         if (!closed && nowMillis - context.bornMillis() > handshakeMillis) {
-            end("the handshake took longer than " + handshakeMillis + " ms");
+            end("handshake timed out after " + handshakeMillis + " ms (handshake_timeout)");
         }
     }
 
@@ -86,7 +87,7 @@ public final class ProtocolNegotiation implements Connection {
     public void defect(Throwable defect) {
         end(
                 defect instanceof OutOfMemoryError
-                        ? "there is no memory for it: " + defect.getMessage()
+                        ? "out of memory during the handshake: " + defect.getMessage()
                         : "INTERNAL_ERROR");
         if (!(defect instanceof OutOfMemoryError)) {
             context.loop().survived(defect);

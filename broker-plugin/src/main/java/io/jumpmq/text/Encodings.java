@@ -106,8 +106,8 @@ final class Encodings {
                 converted = new ByteArrayInputStream(new String(chars, 0, count).getBytes(UTF_8));
                 return true;
             } catch (CharacterCodingException e) {
-                throw new TextException(
-                        "it begins as " + charset + " but is truncated or changes its encoding: save it as UTF-8");
+                throw new TextException("the file starts as " + charset
+                        + " but is truncated or changes its encoding: save it as UTF-8");
             }
         }
     }

@@ -3,7 +3,7 @@ package io.jumpmq.text;
 import java.util.Collection;
 import java.util.Comparator;
 
-/** What somebody may have meant who wrote something unknown. */
+/** Suggests the closest known word for a misspelled one. */
 public final class Suggestion {
     private Suggestion() {}
 

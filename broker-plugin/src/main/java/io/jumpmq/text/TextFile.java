@@ -146,7 +146,7 @@ public final class TextFile {
     /** Why a file could not be read, without its name. */
     public static String reason(IOException failure) {
         if (failure instanceof NoSuchFileException) {
-            return "there is no such file";
+            return "no such file";
         } else if (failure instanceof AccessDeniedException) {
             return "permission denied";
         }

@@ -144,7 +144,10 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
             return;
         }
         if (connections.size() >= maxConnections) {
-            LOG.warn("Connection from {} refused: there are {} already", channel.remoteAddress(), maxConnections);
+            LOG.warn(
+                    "Connection from {} refused: the limit of {} connections is reached (connection_max)",
+                    channel.remoteAddress(),
+                    maxConnections);
             channel.close();
             return;
         }
@@ -217,7 +220,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
         } catch (TimeoutException e) {
             return false;
         } catch (ExecutionException e) {
-            throw new IllegalStateException("an end does not fail", e);
+            throw new IllegalStateException("unexpected failure while closing connections", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;

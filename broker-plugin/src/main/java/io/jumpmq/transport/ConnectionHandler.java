@@ -72,7 +72,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     /** Its address, and what its client calls itself: how the log tells of it. */
     private String who = "";
 
-    private String farewell = "without a goodbye";
+    private String farewell = "client unexpectedly closed TCP connection";
 
     // Written on the loop, read by whoever wants to end all connections of a user or to a virtual host.
     private volatile @Nullable String user;
@@ -149,7 +149,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             connection.onTick(loop.nowMillis());
         }
         if (ctx != null && lingering == null && sending.isStuck(ctx.channel(), loop.nowMillis())) {
-            failed("reads nothing: no byte could be sent for " + settings.sendTimeoutMillis()
+            failed("send timeout: the client has read nothing for " + settings.sendTimeoutMillis()
                     + " ms (tcp_listen_options.send_timeout)");
             stopTicking(); // TLS takes some seconds to give up on its last words.
             ctx.close(); // Nobody would read why.
@@ -308,7 +308,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         ctx.close();
         if (cause instanceof OutOfMemoryError) {
-            failed("there is no memory for what it sends: " + cause.getMessage());
+            failed("out of memory for this connection's incoming data: " + cause.getMessage());
         } else if (lingering == null && !isFailureLogged) {
             isFailureLogged = true;
             LOG.info("{} {} lost: {}", id, who, cause.getMessage() == null ? cause.toString() : cause.getMessage());
@@ -386,7 +386,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (current == null) {
             ChannelHandlerContext ctx = context;
             if (ctx == null) {
-                throw new IllegalStateException("nothing is written before the socket is there");
+                throw new IllegalStateException("cannot write before the socket is registered");
             }
             long likely = Math.max(SMALL_BUFFER_BYTES, Math.max(expectedBytes, 2 * turnBytes));
             current = ctx.alloc().directBuffer(Math.max(bytes, (int) Math.min(BUFFER_BYTES, likely)));
@@ -483,7 +483,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
 
     @Override
     public void failed(String reason) {
-        farewell = "after a mistake";
+        farewell = "connection error";
         isFailureLogged = true;
         LOG.warn("{} {} {}", id, who, reason);
     }

@@ -114,7 +114,7 @@ public final class EventLoops implements AutoCloseable {
     private static <K, T> T known(IdentityHashMap<K, T> all, K loop) {
         T its = all.get(loop);
         if (its == null) {
-            throw new IllegalArgumentException("not one of these loops: " + loop);
+            throw new IllegalArgumentException("unknown event loop: " + loop);
         }
         return its;
     }

@@ -7,7 +7,7 @@ import java.util.function.LongPredicate;
 
 /**
  * The first loop, whose thread runs {@linkplain GuestLoop the others} as well while there is little to do: then a message that goes
- * from one loop to another wakes nobody. See {@code docs/decisions/0002-event-loops.md}.
+ * from one loop to another wakes no thread. See {@code docs/decisions/0002-event-loops.md}.
  */
 final class HostLoop extends SocketLoop {
     /** To a queue, to a consumer, and what these answer: all before the sockets are asked again. */

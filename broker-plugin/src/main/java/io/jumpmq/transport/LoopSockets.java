@@ -125,7 +125,7 @@ final class LoopSockets implements IoHandler {
                     current.submit(interest);
                 }
             } catch (Exception e) {
-                LOG.warn("A socket cannot be watched any more, and is closed: {}", e.getMessage());
+                LOG.warn("Closing a socket that can no longer be polled: {}", e.getMessage());
                 close();
             }
         }
@@ -134,7 +134,7 @@ final class LoopSockets implements IoHandler {
             try {
                 handle.close();
             } catch (Exception e) {
-                LOG.debug("It could not be closed either", e);
+                LOG.debug("Failed to close the socket", e);
             }
         }
 

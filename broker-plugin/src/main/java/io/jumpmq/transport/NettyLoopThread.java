@@ -77,13 +77,13 @@ final class NettyLoopThread implements LoopThread {
     public void failed(Throwable failure) {
         onDefect.accept(failure); // First of all: there may be no memory for a word.
         LOG.error(
-                "A defect in JumpMQ: it stops in order, for nobody knows what was left half done. What was confirmed is"
-                        + " safe. Start it again, and please report this.",
+                "Internal error: JumpMQ is shutting down because its state may be inconsistent. Confirmed messages "
+                        + "are safe. Restart it, and please report this bug.",
                 failure);
     }
 
     @Override
     public void survived(Throwable defect) {
-        LOG.error("A defect in JumpMQ: whoever asked for this was given an error. Please report it.", defect);
+        LOG.error("Internal error: the request failed, and JumpMQ keeps running. Please report this bug.", defect);
     }
 }

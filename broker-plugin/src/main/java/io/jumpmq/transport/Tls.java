@@ -58,13 +58,13 @@ public final class Tls {
                     certificates.add((X509Certificate) factory.generateCertificate(pem(matcher.group())));
                 }
             } catch (CertificateException e) {
-                throw unusable(file, "a certificate in it cannot be read: " + e.getMessage(), e);
+                throw unusable(file, "cannot parse a certificate in the file: " + e.getMessage(), e);
             }
             if (certificates.isEmpty()) {
-                throw unusable(file, "it holds no certificate in PEM", null);
+                throw unusable(file, "the file contains no PEM certificate", null);
             }
             if (CERTIFICATE_START.matcher(text).results().count() > certificates.size()) {
-                throw unusable(file, "a certificate in it is truncated", null);
+                throw unusable(file, "a certificate in the file is truncated", null);
             }
             return new Chain(file, List.copyOf(certificates));
         }
@@ -101,7 +101,7 @@ public final class Tls {
                 builder.trustManager(trusted.certificates);
             }
             if (KeyMatch.isMismatch(text(key), own.certificates.get(0))) {
-                throw unusable(key, "it is not the key of the first certificate in " + certificates, null);
+                throw unusable(key, "the private key does not match the first certificate in " + certificates, null);
             }
             SSLParameters parameters = new SSLParameters(null, PROTOCOLS);
             if (verify && require) {
@@ -115,8 +115,8 @@ public final class Tls {
         } catch (IllegalArgumentException | SSLException e) {
             throw unusable(
                     key,
-                    "it holds no private key in PEM with PKCS #8 and without a password"
-                            + "; convert it with: openssl pkcs8 -topk8 -nocrypt -in " + key + " -out key.pk8.pem",
+                    "the file contains no unencrypted PKCS #8 private key in PEM format; convert it with: openssl pkcs8 "
+                            + "-topk8 -nocrypt -in " + key + " -out key.pk8.pem",
                     e);
         }
     }
@@ -134,9 +134,9 @@ public final class Tls {
         } catch (TextException e) {
             throw unusable(file, String.valueOf(e.getMessage()), e);
         } catch (NoSuchFileException e) {
-            throw unusable(file, "there is no such file", e);
+            throw unusable(file, "no such file", e);
         } catch (IOException e) {
-            throw unusable(file, "it cannot be read, at least not by this process", e);
+            throw unusable(file, "the file is not readable: check its permissions", e);
         }
     }
 

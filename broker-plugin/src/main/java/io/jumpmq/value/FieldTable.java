@@ -55,7 +55,7 @@ public final class FieldTable {
             return EMPTY;
         }
         if (length > in.readableBytes()) {
-            throw malformed("a table of " + length + " bytes where " + in.readableBytes() + " are left");
+            throw malformed("table length " + length + " exceeds the " + in.readableBytes() + " bytes remaining");
         }
         byte[] bytes = new byte[(int) length];
         in.readBytes(bytes);
@@ -246,7 +246,7 @@ public final class FieldTable {
                 map.putIfAbsent(name, value);
             }
         } catch (IndexOutOfBoundsException e) {
-            throw malformed("a table ends within a field");
+            throw malformed("truncated field in a table");
         }
         return map;
     }
@@ -287,7 +287,7 @@ public final class FieldTable {
                 }
                 yield list;
             }
-            default -> throw malformed("a field of unknown type " + (type & 0xff));
+            default -> throw malformed("unknown field type " + (type & 0xff));
         };
     }
 
@@ -299,7 +299,7 @@ public final class FieldTable {
     private static byte[] block(ByteBuf in) {
         long length = in.readUnsignedInt();
         if (length > in.readableBytes()) {
-            throw malformed("a value of " + length + " bytes where " + in.readableBytes() + " are left");
+            throw malformed("value length " + length + " exceeds the " + in.readableBytes() + " bytes remaining");
         }
         byte[] bytes = new byte[(int) length];
         in.readBytes(bytes);

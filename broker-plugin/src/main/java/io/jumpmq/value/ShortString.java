@@ -62,7 +62,7 @@ public final class ShortString {
     public static void write(ByteBuf out, byte[] bytes) {
         if (bytes.length > MAX_BYTES) {
             throw new IllegalArgumentException(
-                    "a short string of " + bytes.length + " bytes; the limit is " + MAX_BYTES);
+                    "short string of " + bytes.length + " bytes exceeds the limit of " + MAX_BYTES);
         }
         out.writeByte(bytes.length);
         out.writeBytes(bytes);

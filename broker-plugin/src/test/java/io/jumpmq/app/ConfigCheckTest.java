@@ -44,7 +44,7 @@ class ConfigCheckTest {
                     + "\ncluster.secret_file = HERE/secret\nload_definitions = HERE/definitions.json\nmqtt.vhost = /");
             assertThat(run.code()).as(run.toString()).isZero();
             assertThat(run.out())
-                    .contains("MQTT clients are not served", "warning: Not imported: queue 'events'")
+                    .contains("MQTT clients cannot connect", "warning: Not imported: queue 'events'")
                     .endsWith("is valid: 0 errors, 2 warnings\n");
         }
         assertThat(folder.toFile().list()).containsExactlyInAnyOrder("jumpmq.conf", "definitions.json");
@@ -66,7 +66,7 @@ class ConfigCheckTest {
         assertThat(run.code()).isEqualTo(2);
         assertThat(run.out())
                 .contains(
-                        "conf:1: there is no setting heartbeet",
+                        "conf:1: unknown setting heartbeet",
                         "conf:2: auth_backends.1",
                         "needs ssl_options.certfile",
                         "two listeners are set to port 15692",

@@ -85,7 +85,7 @@ class FailedStartTest {
                     .management(other.getLocalPort())
                     .dataDirectory(folder);
             assertThatThrownBy(builder::start)
-                    .hasMessageContaining(":" + other.getLocalPort() + ", which is that of management.tcp.port");
+                    .hasMessageContaining(":" + other.getLocalPort() + " (management.tcp.port)");
         }
         assertThat(folder).isEmptyDirectory();
     }

@@ -88,7 +88,7 @@ class ListenerSettingsTest {
                         "http/prometheus 127.0.0.1:15692");
         assertThat(wanted("::1", "listeners.tcp.default = 7")).contains("amqp 0:0:0:0:0:0:0:1:7");
         assertThat(wanted("127.0.0.1", "listeners.tcp = none")).noneMatch(listener -> listener.startsWith("amqp"));
-        assertThatThrownBy(() -> wanted("300.1.1.1")).hasMessage("--host = 300.1.1.1: there is no such address");
+        assertThatThrownBy(() -> wanted("300.1.1.1")).hasMessage("--host = 300.1.1.1: unknown host");
     }
 
     @Test
@@ -133,16 +133,16 @@ class ListenerSettingsTest {
                 "prometheus.ssl.port needs prometheus.ssl.certfile and prometheus.ssl.keyfile",
                 "prometheus.CERTIFICATE");
         refused(
-                "management.ssl.keyfile = /none.pem: there is no such file",
+                "management.ssl.keyfile = /none.pem: no such file",
                 "management.CERTIFICATE",
                 "management.ssl.keyfile = /none.pem");
         refused(
-                "ssl_options.cacertfile = /none.pem: there is no such file",
+                "ssl_options.cacertfile = /none.pem: no such file",
                 "listeners.ssl.default = 5671",
                 "ssl_options.certfile = " + server.certificate(),
                 "ssl_options.keyfile = " + server.key(),
                 "ssl_options.cacertfile = /none.pem");
-        refused("management.tcp.ip = 300.1.1.1: there is no such address", "management.tcp.ip = 300.1.1.1");
+        refused("management.tcp.ip = 300.1.1.1: unknown host", "management.tcp.ip = 300.1.1.1");
     }
 
     private static void refused(String why, String... lines) {

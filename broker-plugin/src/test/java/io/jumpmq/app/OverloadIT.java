@@ -139,7 +139,7 @@ class OverloadIT {
     @Test
     void halfSentMessagesOnManyChannels() throws Exception {
         during(
-                "CONTENT_TOO_LARGE - half-sent and uncommitted messages of this connection",
+                "CONTENT_TOO_LARGE - partially received and uncommitted messages of this connection",
                 () -> attack(1, out -> {
                     for (int channel = 1; channel <= 300; channel++) {
                         if (channel > 1) {

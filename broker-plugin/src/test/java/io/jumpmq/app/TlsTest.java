@@ -161,21 +161,21 @@ class TlsTest {
     void aFileThatCannotBeUsedIsNamedWithTheReason() throws IOException {
         Path none = directory.resolve("none");
         Path text = Files.writeString(directory.resolve("text"), "no PEM");
-        refused(none, server.key(), null, none + ": there is no such file");
-        refused(text, server.key(), null, text + ": it holds no certificate in PEM");
-        refused(server.certificate(), none, null, none + ": there is no such file");
-        refused(server.certificate(), server.certificate(), null, "it holds no private key in PEM with PKCS #8");
-        refused(server.certificate(), server.key(), text, text + ": it holds no certificate in PEM");
-        refused(directory, server.key(), null, directory + ": it cannot be read");
+        refused(none, server.key(), null, none + ": no such file");
+        refused(text, server.key(), null, text + ": the file contains no PEM certificate");
+        refused(server.certificate(), none, null, none + ": no such file");
+        refused(server.certificate(), server.certificate(), null, "no unencrypted PKCS #8 private key");
+        refused(server.certificate(), server.key(), text, text + ": the file contains no PEM certificate");
+        refused(directory, server.key(), null, directory + ": the file is not readable");
     }
 
     @Test
     void aKeyOfAnotherCertificateAndATruncatedCertificateAreRefused() throws Exception {
         TestCertificate other = TestCertificate.authority(directory, "mismatch");
-        refused(server.certificate(), other.key(), null, "it is not the key of the first certificate");
+        refused(server.certificate(), other.key(), null, "does not match the first certificate");
         String whole = Files.readString(other.certificate());
         Path bundle = Files.writeString(directory.resolve("bundle"), whole + "\n" + whole.substring(0, 100));
-        refused(server.certificate(), server.key(), bundle, "a certificate in it is truncated");
+        refused(server.certificate(), server.key(), bundle, "a certificate in the file is truncated");
     }
 
     private static void refused(Path certificate, Path key, @Nullable Path authorities, String why) {

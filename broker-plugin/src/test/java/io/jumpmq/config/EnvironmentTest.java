@@ -97,7 +97,7 @@ class EnvironmentTest {
     @Test
     void othersOfRabbitMqsAreAWarningOrOfItsInnerLife() {
         assertThat(read(Map.of("RABBITMQ_ADVANCED_CONFIG_FILE", "/a")).warnings())
-                .containsExactly("The environment variable RABBITMQ_ADVANCED_CONFIG_FILE has no effect here");
+                .containsExactly("The environment variable RABBITMQ_ADVANCED_CONFIG_FILE has no effect in JumpMQ");
         assertThat(read(Map.of(
                                 "RABBITMQ_VERSION", "4.1",
                                 "RABBITMQ_HOME", "/opt/rabbitmq",
@@ -136,7 +136,7 @@ class EnvironmentTest {
 
     @Test
     void aVariableThatNamesNoSettingStopsTheStart() {
-        refused(Map.of("JUMPMQ_HARTBEAT", "1"), "the environment variable JUMPMQ_HARTBEAT names no setting");
+        refused(Map.of("JUMPMQ_HARTBEAT", "1"), "the environment variable JUMPMQ_HARTBEAT matches no setting");
     }
 
     @Test

@@ -79,7 +79,7 @@ class SettingsTest {
         refused("\nheartbeat = -4", "jumpmq.conf:2: heartbeat = -4: it must be a whole number from 0 to 65535");
         refused(
                 "heartbeet = 4",
-                "jumpmq.conf:1: there is no setting heartbeet (heartbeat?); 'jumpmq config' lists them");
+                "jumpmq.conf:1: unknown setting heartbeet (heartbeat?); 'jumpmq config' lists all settings");
         refused("a line", "jumpmq.conf:1: 'a line' is not of the form key = value");
         refused(
                 "listeners.tcp.default = 70000",
@@ -90,7 +90,7 @@ class SettingsTest {
         assertThatThrownBy(() -> new Settings.Builder()
                         .file(directory.resolve("none.conf"))
                         .build())
-                .hasMessageStartingWith("there is no configuration file");
+                .hasMessageMatching("configuration file .* not found");
     }
 
     @Test
@@ -101,7 +101,7 @@ class SettingsTest {
                         String.valueOf(thrown.getMessage()).lines().map(line -> line.replaceFirst(".*conf:", "")))
                 .asInstanceOf(InstanceOfAssertFactories.stream(String.class))
                 .containsExactly(
-                        "1: there is no setting heartbeet (heartbeat?); 'jumpmq config' lists them",
+                        "1: unknown setting heartbeet (heartbeat?); 'jumpmq config' lists all settings",
                         "2: heartbeat = -4: it must be a whole number from 0 to 65535",
                         "5: 'nonsense' is not of the form key = value");
     }
@@ -132,8 +132,8 @@ class SettingsTest {
                 .build();
         assertThat(settings.get(Options.DEFAULT_PASSWORD)).isEqualTo("s$1cret");
         assertThat(settings.get(Options.DEFAULT_USER)).isEqualTo("as$1cretb");
-        refused("default_pass = $(NONE)", "jumpmq.conf:1: default_pass: there is no environment variable NONE");
-        refused("default_pass = encrypted:abc", "default_pass: encrypted values cannot be read");
+        refused("default_pass = $(NONE)", "jumpmq.conf:1: default_pass: environment variable NONE is not set");
+        refused("default_pass = encrypted:abc", "default_pass: encrypted values are not supported");
     }
 
     @Test
@@ -161,10 +161,10 @@ class SettingsTest {
         assertThat(settings.warnings())
                 .extracting(line -> line.replaceAll("[^ ]*conf:", ""))
                 .containsExactly(
-                        "1: mqtt.vhost, 3: mqtt.prefetch: not supported: MQTT clients are not served",
-                        "2: proxy_protocol: not supported: the PROXY protocol is not spoken, so clients behind such a"
-                                + " proxy cannot connect",
-                        "4: auth_backends.1: not supported: users are looked up in the broker's own list only");
+                        "1: mqtt.vhost, 3: mqtt.prefetch: not supported: MQTT clients cannot connect",
+                        "2: proxy_protocol: not supported: clients cannot connect through a proxy that sends"
+                                + " PROXY protocol headers",
+                        "4: auth_backends.1: not supported: only the internal authentication backend is available");
         assertThat(read("proxy_protocol = false\nauth_backends.1 = internal").warnings())
                 .as("as it is anyway")
                 .isEmpty();
@@ -227,7 +227,7 @@ class SettingsTest {
                 .isEqualTo(1_000);
         refused(
                 "consumer_timeout = never",
-                "it must be a whole number from 0 (at most 315360000000 applies), or one of undefined, false, infinity");
+                "it must be a whole number from 0 (capped at 315360000000), or one of undefined, false, infinity");
     }
 
     @Test

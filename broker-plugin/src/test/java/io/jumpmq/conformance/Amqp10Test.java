@@ -362,7 +362,7 @@ class Amqp10Test {
         Sender tooLong = sender("/exchanges/" + exchange + "/" + "k".repeat(256));
         expectRefused(
                 "amqp:invalid-field",
-                "a routing key has at most 255 bytes, not 256",
+                "a routing key must be at most 255 bytes, not 256",
                 () -> tooLong.send(message("too long")).awaitSettlement(Timeouts.SECONDS, TimeUnit.SECONDS));
         assertThat(broker.next(queue).getEnvelope().getRoutingKey()).hasSize(255);
     }

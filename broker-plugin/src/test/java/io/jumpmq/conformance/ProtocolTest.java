@@ -407,7 +407,8 @@ class ProtocolTest {
             raw.sendContentHeader(1, 60, 5);
             raw.sendFrame(BODY, 1, new byte[6]);
             assertThat(raw.connectionClose())
-                    .isEqualTo("connection 501 FRAME_ERROR - a body of 5 bytes is followed by 1 more (60, 40)");
+                    .isEqualTo(
+                            "connection 501 FRAME_ERROR - content body exceeds its declared size of 5 bytes by 1 (60, 40)");
         }
     }
 
@@ -506,7 +507,7 @@ class ProtocolTest {
                     1,
                     new Octets().u16(60).u16(0).u64(0).u16(0x2000).u32(99).toBytes());
             assertThat(raw.connectionClose())
-                    .isEqualTo("connection 502 SYNTAX_ERROR - a table of 99 bytes where 0 are left (60, 40)");
+                    .isEqualTo("connection 502 SYNTAX_ERROR - table length 99 exceeds the 0 bytes remaining (60, 40)");
         }
     }
 

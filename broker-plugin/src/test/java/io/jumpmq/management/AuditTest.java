@@ -241,7 +241,7 @@ class AuditTest {
     @Test
     void connectionsComeAndGo() throws Exception {
         connect("guest", "guest").close();
-        awaitLine("user 'guest' closed: by its client");
+        awaitLine("user 'guest' closed: client closed the connection");
         connect("guest", "guest").abort();
         Connection told = connect("guest", "guest");
         api.delete("connections/username/guest").expect(204);

@@ -71,7 +71,8 @@ class AuthenticatorTest {
     @Test
     void guestIsLetInFromThisMachineOnly() {
         assertThat(plain("\0guest\0secret", ELSEWHERE).user()).isNull();
-        assertThat(plain("\0guest\0secret", ELSEWHERE).reason()).contains("from this machine only, not from 10.1.2.3");
+        assertThat(plain("\0guest\0secret", ELSEWHERE).reason())
+                .contains("can only connect via localhost, not from 10.1.2.3");
         assertThat(plain("\0guest\0secret", address(127, 9, 9, 9)).user()).isSameAs(GUEST);
     }
 
@@ -83,7 +84,7 @@ class AuthenticatorTest {
         Authenticator.Outcome outcome = plain("\0anybody\0pass\u00e9", ELSEWHERE);
         assertThat(outcome.user()).isNull();
         assertThat(outcome.throttled()).isTrue();
-        assertThat(outcome.reason()).contains("'anybody' from 10.1.2.3").contains("wait a minute");
+        assertThat(outcome.reason()).contains("'anybody' from 10.1.2.3").contains("try again in a minute");
         assertThat(authenticator
                         .authenticate(Mechanism.AMQPLAIN, amqplain("anybody", "pass\u00e9"), ELSEWHERE)
                         .throttled())
@@ -100,7 +101,7 @@ class AuthenticatorTest {
         assertThat(authenticator
                         .authenticate(Mechanism.ANONYMOUS, trace, ELSEWHERE)
                         .reason())
-                .contains("from this machine only");
+                .contains("can only connect via localhost");
     }
 
     private static byte[] amqplain(String user, String password) {

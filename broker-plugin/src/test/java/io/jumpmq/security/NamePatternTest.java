@@ -27,7 +27,7 @@ class NamePatternTest {
         assertThat(pattern.fits(NAME)).isFalse();
         assertThatThrownBy(() -> pattern.search(NAME))
                 .isInstanceOf(NamePattern.TooCostlyException.class)
-                .hasMessage("the pattern \"" + COSTLY + "\" takes too long");
+                .hasMessage("the pattern \"" + COSTLY + "\" takes too long to match: simplify it");
         assertThat(NamePattern.of(".*.*.*z").fits(NAME + "z"))
                 .as("costly, but within bounds")
                 .isTrue();
@@ -37,7 +37,7 @@ class NamePatternTest {
     void whatIsTooLongIsRefused() {
         assertThatThrownBy(() -> NamePattern.of("a".repeat(NamePattern.MAX_CHARACTERS + 1)))
                 .isInstanceOf(PatternSyntaxException.class)
-                .hasMessageStartingWith("more than 4096 characters");
+                .hasMessageStartingWith("the pattern is longer than 4096 characters");
     }
 
     @Test

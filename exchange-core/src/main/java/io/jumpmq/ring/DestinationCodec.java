@@ -11,7 +11,7 @@ public interface DestinationCodec<D> {
         public byte[] encode(String destination) {
             byte[] bytes = destination.getBytes(StandardCharsets.UTF_8);
             if (!new String(bytes, StandardCharsets.UTF_8).equals(destination)) {
-                throw new IllegalArgumentException("a name that is not Unicode text");
+                throw new IllegalArgumentException("a destination name is not valid Unicode");
             }
             return bytes;
         }
@@ -20,7 +20,7 @@ public interface DestinationCodec<D> {
         public String decode(byte[] bytes) {
             String destination = new String(bytes, StandardCharsets.UTF_8);
             if (!Arrays.equals(destination.getBytes(StandardCharsets.UTF_8), bytes)) {
-                throw new IllegalArgumentException("a name that is not UTF-8");
+                throw new IllegalArgumentException("a destination name is not valid UTF-8");
             }
             return destination;
         }

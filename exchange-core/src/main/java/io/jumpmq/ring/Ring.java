@@ -183,7 +183,7 @@ public final class Ring<D> {
     private BucketSet ownedBy(D destination) {
         @Nullable BucketSet buckets = owned.get(destination);
         if (buckets == null) {
-            throw new IllegalStateException(destination + " owns buckets that the index does not know");
+            throw new IllegalStateException("the buckets of " + destination + " are missing from the ring's index");
         }
         return buckets;
     }

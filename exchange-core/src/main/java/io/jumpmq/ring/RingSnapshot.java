@@ -78,30 +78,31 @@ public final class RingSnapshot {
     public static <D> RingState<D> decode(byte[] bytes, DestinationCodec<D> codec) {
         Reader reader = new Reader(bytes);
         if (!Arrays.equals(reader.take(MAGIC.length), MAGIC)) {
-            throw new RingFormatException(0, "it does not begin with 'JRNG'");
+            throw new RingFormatException(0, "missing 'JRNG' header");
         }
         int version = Byte.toUnsignedInt(reader.take(1)[0]);
         if (version != VERSION) {
-            throw new RingFormatException(MAGIC.length, "version " + version + ", but this is a reader of " + VERSION);
+            throw new RingFormatException(
+                    MAGIC.length, "unsupported version " + version + " (expected " + VERSION + ")");
         }
         int checkOffset = bytes.length - Long.BYTES;
         if (checkOffset < ALGORITHM_OFFSET || hash(bytes, 0, checkOffset) != Reader.longAt(bytes, checkOffset)) {
-            throw new RingFormatException(Math.max(checkOffset, 0), "the checksum does not fit: damaged or cut short");
+            throw new RingFormatException(Math.max(checkOffset, 0), "checksum mismatch (corrupt or truncated)");
         }
         reader.limit = checkOffset;
         long epoch = Reader.longAt(bytes, reader.at);
         if (epoch < 0) {
-            throw new RingFormatException(reader.at, "a negative epoch, " + epoch + ",");
+            throw new RingFormatException(reader.at, "negative epoch " + epoch);
         }
         if (epoch > Ring.MAX_EPOCH) {
-            throw new RingFormatException(reader.at, "an epoch beyond the limit, " + epoch + ",");
+            throw new RingFormatException(reader.at, "epoch " + epoch + " exceeds the limit");
         }
         reader.at += Long.BYTES;
         HashAlgorithm algorithm = readAlgorithm(reader);
         Object[] owners = readOwners(reader, codec);
         Buckets<D> buckets = readRuns(reader, owners);
         if (reader.at != checkOffset) {
-            throw new RingFormatException(reader.at, (checkOffset - reader.at) + " bytes too many");
+            throw new RingFormatException(reader.at, (checkOffset - reader.at) + " trailing bytes");
         }
         return new RingState<>(algorithm, epoch, buckets);
     }
@@ -119,14 +120,15 @@ public final class RingSnapshot {
         int countOffset = reader.at;
         int count = reader.takeVarint();
         if (count > reader.limit - reader.at) {
-            throw new RingFormatException(countOffset, count + " owners in " + (reader.limit - reader.at) + " bytes");
+            throw new RingFormatException(
+                    countOffset, count + " owners cannot fit in " + (reader.limit - reader.at) + " bytes");
         }
         Map<D, Integer> owners = new LinkedHashMap<>();
         for (int i = 0; i < count; i++) {
             int offset = reader.at;
             try {
                 if (owners.put(codec.decode(reader.takeBlock()), i) != null) {
-                    throw new RingFormatException(offset, "an owner that was named before");
+                    throw new RingFormatException(offset, "duplicate owner");
                 }
             } catch (IllegalArgumentException e) {
                 throw new RingFormatException(offset, String.valueOf(e.getMessage()));
@@ -147,13 +149,13 @@ public final class RingSnapshot {
             int owner = reader.takeVarint();
             int length = reader.takeVarint();
             if (owner >= owners.length || owner > named || owner == previous) {
-                throw new RingFormatException(offset, "a run of owner " + owner + " where another has to come");
+                throw new RingFormatException(offset, "unexpected owner index " + owner + " in a run");
             }
             if (length == 0) {
-                throw new RingFormatException(offset, "a run of no buckets");
+                throw new RingFormatException(offset, "empty bucket run");
             }
             if (length > Ring.MAX_WEIGHT - weights[owner] || length > Ring.MAX_BUCKETS - edit.size()) {
-                throw new RingFormatException(offset, "a run of " + length + " buckets, more than the limits allow");
+                throw new RingFormatException(offset, "a run of " + length + " buckets exceeds the limit");
             }
             edit.append((D) owners[owner], length);
             weights[owner] += length;
@@ -204,7 +206,8 @@ public final class RingSnapshot {
 
         byte[] take(int length) {
             if (length > limit - at) {
-                throw new RingFormatException(at, length + " bytes wanted where " + (limit - at) + " are left");
+                throw new RingFormatException(
+                        at, "length " + length + " exceeds the " + (limit - at) + " bytes remaining");
             }
             at += length;
             return Arrays.copyOfRange(bytes, at - length, at);
@@ -227,7 +230,7 @@ public final class RingSnapshot {
                     return (int) value;
                 }
             }
-            throw new RingFormatException(offset, "a number that is too large or written too long");
+            throw new RingFormatException(offset, "varint too large or not minimally encoded");
         }
 
         static long longAt(byte[] bytes, int offset) {

@@ -44,15 +44,16 @@ public final class RingState<D> {
             throw new IllegalArgumentException("an epoch cannot be negative: " + epoch);
         }
         if (epoch > Ring.MAX_EPOCH) {
-            throw new IllegalArgumentException("an epoch is at most " + Ring.MAX_EPOCH + ", not " + epoch);
+            throw new IllegalArgumentException("an epoch must be at most " + Ring.MAX_EPOCH + ", not " + epoch);
         }
         Buckets.Edit<D> edit = Buckets.<D>none().edit();
         Map<D, Integer> weights = new HashMap<>();
         for (Run<D> run : runs) {
             int weight = weights.getOrDefault(run.destination, 0);
             if (run.length < 1 || run.length > Ring.MAX_WEIGHT - weight) {
-                throw new IllegalArgumentException("bucket " + edit.size() + ": a run of " + run.length + " for "
-                        + run.destination + ", which may have 1 to " + Ring.MAX_WEIGHT + " buckets in all");
+                throw new IllegalArgumentException(
+                        "bucket " + edit.size() + ": invalid run of " + run.length + " buckets for " + run.destination
+                                + "; its total weight must be from 1 to " + Ring.MAX_WEIGHT);
             }
             if (run.length > Ring.MAX_BUCKETS - edit.size()) {
                 throw new IllegalArgumentException(
@@ -85,7 +86,8 @@ public final class RingState<D> {
      */
     public D destinationAt(int bucket) {
         if (bucket < 0 || bucket >= buckets.size()) {
-            throw new IndexOutOfBoundsException("bucket " + bucket + " of " + buckets.size());
+            throw new IndexOutOfBoundsException(
+                    "bucket " + bucket + " is out of range: the ring has " + buckets.size() + " buckets");
         }
         return buckets.get(bucket);
     }

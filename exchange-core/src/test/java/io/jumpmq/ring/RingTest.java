@@ -274,12 +274,12 @@ class RingTest {
         assertThatThrownBy(() -> RingState.of(HashAlgorithm.JUMP, -1, List.of()))
                 .hasMessage("an epoch cannot be negative: -1");
         assertThatThrownBy(() -> RingState.of(HashAlgorithm.JUMP, 0, List.of(new RingState.Run<>("a", 0))))
-                .hasMessage("bucket 0: a run of 0 for a, which may have 1 to 10000 buckets in all");
+                .hasMessage("bucket 0: invalid run of 0 buckets for a; its total weight must be from 1 to 10000");
         assertThatThrownBy(() -> RingState.of(
                         HashAlgorithm.JUMP,
                         0,
                         List.of(new RingState.Run<>("a", 9_000), new RingState.Run<>("a", 1_001))))
-                .hasMessage("bucket 9000: a run of 1001 for a, which may have 1 to 10000 buckets in all");
+                .hasMessage("bucket 9000: invalid run of 1001 buckets for a; its total weight must be from 1 to 10000");
         List<RingState.Run<Integer>> runs = new ArrayList<>();
         for (int i = 0; i <= Ring.MAX_BUCKETS / Ring.MAX_WEIGHT; i++) {
             runs.add(new RingState.Run<>(i, Ring.MAX_WEIGHT));

@@ -70,10 +70,10 @@ final class AcknowledgementTimeouts {
                 .listener()
                 .channelFailed(
                         channel.number(),
-                        (consumer == null ? "a message fetched" : "consumer '" + consumer.tag() + "'") + " from "
+                        (consumer == null ? "basic.get delivery" : "consumer '" + consumer.tag() + "'") + " from "
                                 + delivery.queue() + " has not been acknowledged within " + timeout
                                 + " ms (delivery tag " + tag
-                                + "); consumer_timeout, or the queue's x-consumer-timeout, allows more");
+                                + "); to allow more time, raise consumer_timeout or the queue's x-consumer-timeout");
         if (consumer != null
                 && delivery.queue().settings().quorum()
                 && connection.wantsCancels()

@@ -100,7 +100,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
      * take that for a failure. {@link ConnectionState.Closing} bounds the wait.
      */
     private void onClose() {
-        context().listener().closing("by its client");
+        context().listener().closing("client closed the connection");
         if (isClosing()) {
             send(0, new Method.ConnectionCloseOk());
             return;
@@ -201,7 +201,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     void outOfMemory(OutOfMemoryError failure) {
         state().closeChannels(() -> {}); // First of all: what it holds may be what lacks.
         memory().release();
-        context().listener().failed("there is no memory for what it sends or is sent: " + failure.getMessage());
+        context().listener().failed("out of memory for this connection's traffic: " + failure.getMessage());
         try {
             fail(new AmqpException(ReplyCode.RESOURCE_ERROR, "out of memory"));
         } catch (OutOfMemoryError again) {

@@ -128,7 +128,8 @@ final class ContentAssembly {
         if (length > bodySize - received) {
             throw new AmqpException(
                     ReplyCode.FRAME_ERROR,
-                    "a body of " + bodySize + " bytes is followed by " + (length - (bodySize - received)) + " more");
+                    "content body exceeds its declared size of " + bodySize + " bytes by "
+                            + (length - (bodySize - received)));
         }
         if (received + length > body.length) {
             grow(received + length);

@@ -40,7 +40,8 @@ final class Address {
      */
     static Target to(@Nullable String address) {
         if (address == null) {
-            throw invalid("a message without an address in its field 'to', on a link without a target");
+            throw new AmqpException(
+                    ReplyCode.COMMAND_INVALID, "a message on a link without a target address must have a 'to' address");
         } else if (address.startsWith(EXCHANGES)) {
             int slash = address.indexOf('/', EXCHANGES.length());
             String exchange = address.substring(EXCHANGES.length(), slash < 0 ? address.length() : slash);
@@ -132,7 +133,6 @@ final class Address {
     private static AmqpException invalid(String address) {
         return new AmqpException(
                 ReplyCode.COMMAND_INVALID,
-                "bad address '" + address
-                        + "': there are /exchanges/EXCHANGE/KEY, /exchanges/EXCHANGE and /queues/QUEUE");
+                "bad address '" + address + "': use /exchanges/EXCHANGE/KEY, /exchanges/EXCHANGE or /queues/QUEUE");
     }
 }

@@ -62,7 +62,8 @@ final class AlarmGate {
             connection
                     .context()
                     .listener()
-                    .failed("ended during an alarm; messages discarded without being accepted: " + parked.size());
+                    .failed("closed during a resource alarm; messages discarded without being accepted: "
+                            + parked.size());
         }
         parked.clear();
         whenEmpty.clear();

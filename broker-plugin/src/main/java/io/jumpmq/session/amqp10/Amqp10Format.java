@@ -56,7 +56,7 @@ public final class Amqp10Format implements MessageFormat {
         try {
             return read(encoded, new Sections(encoded));
         } catch (IndexOutOfBoundsException e) {
-            throw Values.malformed("a message that ends within a section");
+            throw Values.malformed("truncated message section");
         }
     }
 

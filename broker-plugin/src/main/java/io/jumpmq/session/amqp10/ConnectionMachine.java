@@ -30,7 +30,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
             login.begin();
         } else {
             reserve(Long.BYTES).writeLong(Amqp10.SASL_HEADER);
-            context().listener().failed("AMQP 1.0 without SASL");
+            context().listener().failed("AMQP 1.0 without SASL is not supported: enable SASL in the client");
             close();
         }
     }
@@ -72,7 +72,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
             outOfMemory(failure);
             return;
         }
-        fail(new AmqpException(ReplyCode.INTERNAL_ERROR, "something went wrong here; the server's log tells more"));
+        fail(new AmqpException(ReplyCode.INTERNAL_ERROR, "internal error; see the broker log for details"));
         context().loop().survived(defect);
     }
 
@@ -81,8 +81,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         memory().release();
         try {
             fail(new AmqpException(
-                    ReplyCode.RESOURCE_ERROR,
-                    "there is no memory for what it sends or is sent: " + failure.getMessage()));
+                    ReplyCode.RESOURCE_ERROR, "out of memory for this connection's traffic: " + failure.getMessage()));
         } catch (OutOfMemoryError again) {
             close(); // Not even for a goodbye.
         }
@@ -130,8 +129,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
 
     @Override
     protected void missed() {
-        fail(new AmqpException(
-                ReplyCode.RESOURCE_ERROR, "nothing was heard from the client for longer than its idle time-out"));
+        fail(new AmqpException(ReplyCode.RESOURCE_ERROR, "idle time-out expired: no frame received from the client"));
     }
 
     @Override

@@ -411,7 +411,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "a message from " + record + " has not been settled within " + timeout
-                            + " ms; consumer_timeout, or the queue's x-consumer-timeout, allows more");
+                            + " ms; to allow more time, raise consumer_timeout or the queue's x-consumer-timeout");
         }
     }
 

@@ -70,11 +70,10 @@ public final class FrameCodec {
         int itsType = in.getUnsignedByte(start + 5);
         if (size > maxBytes) {
             throw new AmqpException(
-                    ReplyCode.FRAME_ERROR, "a frame of " + size + " bytes, where at most " + maxBytes + " are taken");
+                    ReplyCode.FRAME_ERROR, "frame size " + size + " exceeds the maximum of " + maxBytes + " bytes");
         } else if (bodyStart < HEADER_BYTES || size < bodyStart || itsType != type) {
             throw new AmqpException(
-                    ReplyCode.FRAME_ERROR,
-                    "no frame begins with " + ByteBufUtil.hexDump(in, start, HEADER_BYTES) + " here");
+                    ReplyCode.FRAME_ERROR, "invalid frame header " + ByteBufUtil.hexDump(in, start, HEADER_BYTES));
         } else if (in.readableBytes() < size) {
             return null;
         }
@@ -98,9 +97,9 @@ public final class FrameCodec {
                             ? in.slice(index + length - buffer.remaining(), buffer.remaining())
                             : Unpooled.EMPTY_BUFFER);
         } catch (DecodeException | IllegalArgumentException | IndexOutOfBoundsException | ClassCastException e) {
-            throw new AmqpException(ReplyCode.SYNTAX_ERROR, "a frame whose body cannot be decoded: " + e.getMessage());
+            throw new AmqpException(ReplyCode.SYNTAX_ERROR, "cannot decode the frame body: " + e.getMessage());
         } catch (RuntimeException e) { // Proton's decoder lets through whatever its parts throw.
-            throw new AmqpException(ReplyCode.SYNTAX_ERROR, "a frame whose body cannot be decoded: " + e);
+            throw new AmqpException(ReplyCode.SYNTAX_ERROR, "cannot decode the frame body: " + e);
         }
     }
 

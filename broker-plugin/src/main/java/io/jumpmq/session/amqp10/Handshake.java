@@ -85,7 +85,7 @@ sealed interface Handshake extends ConnectionState {
             } else if (asked != null && frame.body() instanceof SaslResponse response) {
                 login.attempt(asked, response.getResponse().getArray());
             } else {
-                throw new AmqpException(ReplyCode.COMMAND_INVALID, "unexpected frame while logging in");
+                throw new AmqpException(ReplyCode.COMMAND_INVALID, "unexpected frame during SASL authentication");
             }
             return true;
         }
@@ -134,7 +134,7 @@ sealed interface Handshake extends ConnectionState {
             long header = in.readLong();
             machine.reserve(Long.BYTES).writeLong(Amqp10.HEADER);
             if (header != Amqp10.HEADER) {
-                machine.context().listener().failed("no AMQP 1.0 behind its login");
+                machine.context().listener().failed("expected the AMQP 1.0 protocol header after SASL authentication");
                 machine.close();
                 return false;
             }
@@ -154,7 +154,7 @@ sealed interface Handshake extends ConnectionState {
                 openOrRefuse(open);
                 return true;
             }
-            throw new AmqpException(ReplyCode.NOT_ALLOWED, "a connection begins with open");
+            throw new AmqpException(ReplyCode.NOT_ALLOWED, "the first frame of a connection must be open");
         }
 
         private void openOrRefuse(Open open) {
@@ -179,12 +179,13 @@ sealed interface Handshake extends ConnectionState {
             if (open.getMaxFrameSize().longValue() < MIN_BYTES) {
                 throw new ConditionException(
                         AmqpError.FRAME_SIZE_TOO_SMALL,
-                        "max-frame-size " + open.getMaxFrameSize() + " is below " + MIN_BYTES);
+                        "max-frame-size " + open.getMaxFrameSize() + " is below the minimum of " + MIN_BYTES);
             }
             UnsignedInteger idleMillis = open.getIdleTimeOut();
             if (idleMillis != null && idleMillis.intValue() != 0 && idleMillis.longValue() < MIN_IDLE_MILLIS) {
                 throw new AmqpException(
-                        ReplyCode.NOT_ALLOWED, "idle-time-out " + idleMillis + " ms is below " + MIN_IDLE_MILLIS);
+                        ReplyCode.NOT_ALLOWED,
+                        "idle-time-out " + idleMillis + " ms is below the minimum of " + MIN_IDLE_MILLIS);
             }
             String name = clientName(open);
             if (name != null) {

@@ -34,18 +34,18 @@ final class Links {
             return new RequestLink(session, link, target);
         } else if (target.getDynamic() && address == null) {
             throw new AmqpException(
-                    ReplyCode.NOT_IMPLEMENTED, "a dynamic target without the capability 'temporary-queue'");
+                    ReplyCode.NOT_IMPLEMENTED, "a dynamic target requires the capability 'temporary-queue'");
         }
         return new PublishingLink(session, link, target, address == null ? null : Address.to(address));
     }
 
     private static LinkMachine consuming(SessionMachine session, Sender link, @Nullable String subscription) {
         if (!(link.getRemoteSource() instanceof Source source)) {
-            throw new AmqpException(ReplyCode.COMMAND_INVALID, "a link without a source");
+            throw new AmqpException(ReplyCode.COMMAND_INVALID, "a receiving link must have a source");
         } else if (source.getDynamic() && source.getAddress() == null) {
             return new ReplyLink(session, link, source);
         } else if (source.getAddress() == null) {
-            throw new AmqpException(ReplyCode.COMMAND_INVALID, "a source without an address");
+            throw new AmqpException(ReplyCode.COMMAND_INVALID, "the link's source must have an address");
         } else if (ManagementNode.ADDRESS.equals(source.getAddress())) {
             Termini.confirmPairing(link);
             return new ResponseLink(session, link, Termini.source(source));

@@ -14,7 +14,7 @@ final class ListFields {
         this.in = in;
         int type = Values.type(in);
         if (!Values.isList(type)) {
-            throw Values.malformed("a section that is no list");
+            throw Values.malformed("expected a list in this section");
         }
         end = in.readerIndex() + Values.width(in, type);
         left = Values.count(in, type);
@@ -44,7 +44,7 @@ final class ListFields {
     @Nullable Long unsigned(long max) {
         Long number = Values.unsigned(in, type());
         if (number != null && (number < 0 || number > max)) {
-            throw Values.malformed("a number that is larger than " + max);
+            throw Values.malformed("number exceeds the maximum of " + max);
         }
         return number;
     }
@@ -60,7 +60,7 @@ final class ListFields {
     /** No more fields are known. */
     void end() {
         if (left > 0 || in.readerIndex() != end) {
-            throw Values.malformed("a section with more fields than there are");
+            throw Values.malformed("too many fields in a section");
         }
     }
 }

@@ -149,7 +149,8 @@ final class ManagementBindings {
                 @Nullable String source, @Nullable String queue, @Nullable String exchange, @Nullable String key) {
             if (source == null || key == null || (queue == null) == (exchange == null)) {
                 throw new ManagementException(
-                        ManagementAnswer.BAD_REQUEST, "a binding has a source, a key, and a queue or an exchange");
+                        ManagementAnswer.BAD_REQUEST,
+                        "a binding requires a source, a binding key, and either a destination queue or a destination exchange");
             }
             return new Ends(
                     ManagementNode.requireNamed(source),

@@ -86,7 +86,8 @@ final class ManagementNode {
             case "PUT /auth/tokens" -> refreshToken(answer);
             default ->
                 throw new ManagementException(
-                        ManagementAnswer.NOT_FOUND, "no request: " + request.method() + " " + String.join("/", path));
+                        ManagementAnswer.NOT_FOUND,
+                        "unknown management request: " + request.method() + " " + String.join("/", path));
         }
     }
 
@@ -297,7 +298,7 @@ final class ManagementNode {
     /** A name or a key that can be written down. */
     static String requireShort(String text) {
         if (!ShortString.fits(text)) {
-            throw new ManagementException(ManagementAnswer.BAD_REQUEST, "a name or key of more than 255 bytes");
+            throw new ManagementException(ManagementAnswer.BAD_REQUEST, "a name or key must be at most 255 bytes long");
         }
         return text;
     }

@@ -33,7 +33,7 @@ record ManagementRequest(@Nullable Object id, String method, List<String> path, 
         try {
             return read(new Sections(message, 0));
         } catch (IndexOutOfBoundsException e) {
-            throw Values.malformed("a request that ends within a section");
+            throw Values.malformed("truncated section in the request");
         }
     }
 
@@ -54,7 +54,7 @@ record ManagementRequest(@Nullable Object id, String method, List<String> path, 
         String to = properties.to();
         String method = properties.subject();
         if (to == null || method == null) {
-            throw Values.malformed("a request whose properties lack 'to' or 'subject'");
+            throw Values.malformed("the request's properties must include 'to' and 'subject'");
         }
         int mark = to.indexOf('?');
         return new ManagementRequest(
@@ -104,7 +104,7 @@ record ManagementRequest(@Nullable Object id, String method, List<String> path, 
         if (type.isInstance(value)) {
             return type.cast(value);
         }
-        throw new ManagementException(ManagementAnswer.BAD_REQUEST, "bad value of '" + name + "': " + value);
+        throw new ManagementException(ManagementAnswer.BAD_REQUEST, "invalid value for '" + name + "': " + value);
     }
 
     /** As {@link #field}, for text. */
@@ -117,7 +117,7 @@ record ManagementRequest(@Nullable Object id, String method, List<String> path, 
     void requireFields(Set<String> known) {
         for (String name : body.toMap().keySet()) {
             if (!known.contains(name)) {
-                throw new ManagementException(ManagementAnswer.BAD_REQUEST, "bad field '" + name + "'");
+                throw new ManagementException(ManagementAnswer.BAD_REQUEST, "unknown field '" + name + "'");
             }
         }
     }
@@ -135,7 +135,7 @@ record ManagementRequest(@Nullable Object id, String method, List<String> path, 
         try {
             return decoder.apply(text);
         } catch (IllegalArgumentException e) {
-            throw new ManagementException(ManagementAnswer.BAD_REQUEST, "not percent-encoded: '" + text + "'");
+            throw new ManagementException(ManagementAnswer.BAD_REQUEST, "invalid percent-encoding: '" + text + "'");
         }
     }
 }

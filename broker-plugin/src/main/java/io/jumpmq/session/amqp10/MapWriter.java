@@ -99,7 +99,7 @@ final class MapWriter {
                 }
                 ValueWriter.end(out, map, items);
             }
-            default -> throw FieldTable.malformed("a field of unknown type " + (type & 0xff));
+            default -> throw FieldTable.malformed("unknown field type " + (type & 0xff));
         }
     }
 

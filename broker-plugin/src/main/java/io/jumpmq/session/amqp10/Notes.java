@@ -30,8 +30,8 @@ final class Notes {
         if (noted.encoded().length > MAX_HEADER_BYTES) {
             throw new AmqpException(
                     ReplyCode.RESOURCE_ERROR,
-                    "with these annotations a message would have more than " + MAX_HEADER_BYTES
-                            + " bytes before its body");
+                    "these annotations would make the sections before the message body exceed " + MAX_HEADER_BYTES
+                            + " bytes");
         }
         return noted;
     }

@@ -134,7 +134,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
         } else if (frame.body() instanceof FrameBody body) {
             take(frame.channel(), body, frame.payload());
         } else if (frame.body() != null) {
-            throw new AmqpException(ReplyCode.SYNTAX_ERROR, "a frame without a performative");
+            throw new AmqpException(ReplyCode.SYNTAX_ERROR, "frame has no performative");
         }
         return machine.isIn(this);
     }
@@ -154,13 +154,13 @@ final class OpenConnection extends Admitted implements ConnectionState {
         } else if (!(body instanceof Open)) {
             takeForSession(body);
         } else {
-            throw new AmqpException(ReplyCode.NOT_ALLOWED, "the connection is open already");
+            throw new AmqpException(ReplyCode.NOT_ALLOWED, "the connection is already open");
         }
         flushLater();
     }
 
     private void onClose(FrameBody close) {
-        context().listener().closing("by its client");
+        context().listener().closing("client closed the connection");
         engine.receive(0, close);
         machine.close(this::sayClose);
     }
@@ -168,20 +168,21 @@ final class OpenConnection extends Admitted implements ConnectionState {
     private void requireMayBegin(Begin begin) {
         if (channel >= MAX_SESSIONS) {
             throw new AmqpException(
-                    ReplyCode.FRAME_ERROR, "channel " + channel + " is beyond channel-max " + (MAX_SESSIONS - 1));
+                    ReplyCode.FRAME_ERROR, "channel " + channel + " exceeds channel-max " + (MAX_SESSIONS - 1));
         } else if (sessions[channel] != null) {
-            throw new AmqpException(ReplyCode.NOT_ALLOWED, "channel " + channel + " has a session already");
+            throw new AmqpException(ReplyCode.NOT_ALLOWED, "channel " + channel + " already has a session");
         } else if (begin.getRemoteChannel() != null) {
             throw new AmqpException(
                     ReplyCode.NOT_ALLOWED,
-                    "begin answers channel " + begin.getRemoteChannel() + ", which asked nothing");
+                    "begin names remote-channel " + begin.getRemoteChannel()
+                            + ", but the broker began no session on it");
         }
     }
 
     private void takeForSession(FrameBody body) {
         SessionMachine session = channel < MAX_SESSIONS ? sessions[channel] : null;
         if (session == null) {
-            throw new AmqpException(ReplyCode.NOT_ALLOWED, "no session has begun on channel " + channel);
+            throw new AmqpException(ReplyCode.NOT_ALLOWED, "no session on channel " + channel);
         }
         if (body instanceof Attach || body instanceof Detach || body instanceof End) {
             flush(); // Proton answers no beginning behind its end, and a name is free when its link's end is told.

@@ -40,10 +40,11 @@ final class PublishingLink implements LinkMachine {
     static final int MAX_CREDIT = 2000;
 
     private static final ErrorCondition FULL =
-            new ErrorCondition(AmqpError.RESOURCE_LIMIT_EXCEEDED, "a queue is full, and refuses new messages");
+            new ErrorCondition(AmqpError.RESOURCE_LIMIT_EXCEEDED, "a target queue is full and rejects new messages");
     private static final ErrorCondition HOME_LOST = new ErrorCondition(
             AmqpError.INTERNAL_ERROR,
-            "a queue's node was lost before it answered: send the message again, which may duplicate it");
+            "a target queue's node became unreachable before it confirmed: send the message again, which may "
+                    + "duplicate it");
 
     private final SessionMachine session;
     private final Receiver link;
@@ -281,7 +282,7 @@ final class PublishingLink implements LinkMachine {
             byte[] bytes = wanted.getBytes(UTF_8);
             if (bytes.length > ShortString.MAX_BYTES) {
                 throw new AmqpException(
-                        ReplyCode.COMMAND_INVALID, "a routing key has at most 255 bytes, not " + bytes.length);
+                        ReplyCode.COMMAND_INVALID, "a routing key must be at most 255 bytes, not " + bytes.length);
             }
             lastKey = wanted;
             lastKeyBytes = bytes;

@@ -14,7 +14,7 @@ record RefusedLink(SessionMachine session, Link link) implements LinkMachine {
 
     /**
      * Lets another link have its name, though the client has not answered its end: its handle stays taken until then. Returns
-     * false while deliveries wait that the client is to get before it is told, or while the client is in the middle of a message.
+     * false while deliveries are pending that must precede the detach, or while the client is in the middle of a message.
      */
     boolean freeName() {
         Delivery current = link.current();

@@ -92,8 +92,8 @@ final class RequestLink implements LinkMachine {
                 .findFirst()
                 .orElseThrow(() -> new AmqpException(
                         ReplyCode.PRECONDITION_FAILED,
-                        "no link of this name receives from " + ManagementNode.ADDRESS
-                                + ", where the answer is to go"));
+                        "cannot send the response: attach a receiving link of the same name to "
+                                + ManagementNode.ADDRESS));
         responses.send(ByteBuffer.wrap(response), () -> link.flow(1));
         next();
     }

@@ -42,7 +42,7 @@ final class ResponseLink implements LinkMachine {
     /**
      * Sends a message as soon as there is credit.
      *
-     * @param sent run when the message is on its way
+     * @param sent run once the message has been sent
      * @throws io.jumpmq.value.AmqpException CONTENT_TOO_LARGE when the client does not accept a message of this size
      */
     void send(ByteBuffer message, Runnable sent) {

@@ -56,7 +56,7 @@ final class Sections {
 
     private int read() {
         if (in.readUnsignedByte() != TypeCode.DESCRIBED) {
-            throw Values.malformed("something else where a section is due");
+            throw Values.malformed("expected a message section");
         }
         int type = in.readUnsignedByte();
         long code = Values.isText(type)
@@ -65,7 +65,7 @@ final class Sections {
                                 .toString())
                 : number(type);
         if (code < HEADER || code > FOOTER) {
-            throw Values.malformed("a section that does not exist");
+            throw Values.malformed("unknown message section");
         }
         return (int) code;
     }
@@ -114,14 +114,14 @@ final class Sections {
                 }
             }
             case VALUE -> skip();
-            case END -> throw Values.malformed("a message without a body");
-            default -> throw Values.malformed("another section where a body is due");
+            case END -> throw Values.malformed("message has no body");
+            default -> throw Values.malformed("expected a body section");
         }
         if (section == FOOTER) {
             skip();
         }
         if (!isEnd()) {
-            throw Values.malformed("a section where none may be");
+            throw Values.malformed("unexpected section after the body");
         }
         return body;
     }
@@ -130,7 +130,7 @@ final class Sections {
     private void requireBody() {
         int type = Values.type(in);
         if (section == DATA ? !Values.isBinary(type) : !Values.isList(type)) {
-            throw Values.malformed("a body of another type than its section has");
+            throw Values.malformed("the body's type does not match its section");
         }
         in.skipBytes(Values.width(in, type));
         next();
@@ -140,7 +140,7 @@ final class Sections {
     void checkMap() {
         int value = in.readerIndex();
         if (!Values.isMap(Values.type(in))) {
-            throw Values.malformed("a section that is no map");
+            throw Values.malformed("expected a map in this section");
         }
         in.readerIndex(value);
         Values.check(in, Values.MAX_DEPTH);

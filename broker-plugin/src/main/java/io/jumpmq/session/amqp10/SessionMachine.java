@@ -180,7 +180,7 @@ final class SessionMachine {
         if (handle >= OpenConnection.MAX_LINKS) {
             throw new AmqpException(
                     ReplyCode.FRAME_ERROR,
-                    "handle " + handle + " is beyond handle-max " + (OpenConnection.MAX_LINKS - 1));
+                    "handle " + handle + " exceeds handle-max " + (OpenConnection.MAX_LINKS - 1));
         } else if (handles.get((int) handle)) {
             throw new ConditionException(SessionError.HANDLE_IN_USE, "handle " + handle + " is in use");
         }

@@ -50,7 +50,7 @@ final class Values {
             default -> throw unexpected("a value", type);
         };
         if (width > in.readableBytes()) {
-            throw malformed("a value of " + width + " bytes where " + in.readableBytes() + " are left");
+            throw malformed("value length " + width + " exceeds the " + in.readableBytes() + " bytes remaining");
         }
         return (int) width;
     }
@@ -91,13 +91,13 @@ final class Values {
             case TypeCode.STRING8, TypeCode.STRING32, TypeCode.SYMBOL8, TypeCode.SYMBOL32 -> {
                 int length = length(in, type);
                 if (!ByteBufUtil.isText(in, in.readerIndex(), length, UTF_8)) {
-                    throw malformed("a string that is not UTF-8");
+                    throw malformed("invalid UTF-8 in a string");
                 }
                 in.skipBytes(length);
             }
             case TypeCode.CHAR -> {
                 if (!Character.isValidCodePoint(in.readInt())) {
-                    throw malformed("a character that does not exist");
+                    throw malformed("invalid Unicode code point");
                 }
             }
             case TypeCode.NULL,
@@ -134,7 +134,7 @@ final class Values {
 
     private static void requireEnd(ByteBuf in, int end) {
         if (in.readerIndex() != end) {
-            throw malformed("a collection whose items do not fill it");
+            throw malformed("a collection's size does not match its items");
         }
     }
 
@@ -157,10 +157,10 @@ final class Values {
         long count = small ? in.readUnsignedByte() : in.readUnsignedInt();
         // Items of an array may take no bytes at all: without a bound, ten bytes would be four billion items.
         if (count > width) {
-            throw malformed("a collection of " + count + " items in " + width + " bytes");
+            throw malformed("a collection of " + count + " items cannot fit in " + width + " bytes");
         }
         if (isMap(type) && count % 2 != 0) {
-            throw malformed("a map with a key that has no value");
+            throw malformed("a map has a key without a value");
         }
         return (int) count;
     }
@@ -256,6 +256,6 @@ final class Values {
     }
 
     private static AmqpException unexpected(String wanted, int type) {
-        return malformed("a type " + Integer.toHexString(type) + " where " + wanted + " is due");
+        return malformed("expected " + wanted + ", got type code 0x" + Integer.toHexString(type));
     }
 }

@@ -82,7 +82,8 @@ class HeldMemoryTest {
                 .filteredOn(line -> line.contains("CONTENT_TOO_LARGE"))
                 .singleElement()
                 .asString()
-                .startsWith("channel 2: CONTENT_TOO_LARGE - half-sent and uncommitted messages of this connection");
+                .startsWith(
+                        "channel 2: CONTENT_TOO_LARGE - partially received and uncommitted messages of this connection");
         assertThat(closes(client, Method.ChannelClose.class)).isEqualTo(311);
         assertThat(client.isClosed()).isFalse();
         assertThat(memory.heldBytes()).isBetween(1L, memory.maxBytes());
@@ -157,7 +158,10 @@ class HeldMemoryTest {
             broker.advance(SECOND);
         }
         assertThat(closes(idle, Method.ConnectionClose.class)).isEqualTo(506);
-        assertThat(idle.log()).last().asString().contains("has not got on for 3 s while others wait for memory");
+        assertThat(idle.log())
+                .last()
+                .asString()
+                .contains("has made no progress for 3 s while other connections wait for memory");
         other.ask();
         assertThat(other.pauseMillis()).isZero();
         body(other, 1, 8);

@@ -81,7 +81,7 @@ class LoginThrottlingTest {
         login("guest", "guest");
         SteppedClient other = login("nobody", "x");
         assertThat(other.isClosed()).isTrue();
-        assertThat(other.log()).containsExactly("login refused: there is no user 'nobody'");
+        assertThat(other.log()).containsExactly("login refused: unknown user 'nobody'");
     }
 
     @Test

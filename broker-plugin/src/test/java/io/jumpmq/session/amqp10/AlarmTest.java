@@ -211,7 +211,7 @@ class AlarmTest {
         clearAlarm();
         assertThat(talk.queue().ready()).isZero();
         assertThat(talk.client.log())
-                .containsExactly("ended during an alarm; messages discarded without being accepted: 1");
+                .containsExactly("closed during a resource alarm; messages discarded without being accepted: 1");
     }
 
     @Test

@@ -661,26 +661,26 @@ class Amqp10FormatTest {
     /** Octets, and what is wrong with them. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            00                                      | a message that ends within a section
-            41                                      | something else where a section is due
-            005379a00100                            | a section that does not exist
-            005370c00101                            | a message that ends within a section
-            005370c0020141                          | a message without a body
-            005375a0050000                          | a value of 6 bytes where 3 are left
-            005375a10161                            | a body of another type than its section has
-            005375a000005370c0020141                | a section where none may be
-            005375a000005378c10100005375a000        | a section where none may be
-            005374c10100005374c10100005375a000      | another section where a body is due
-            005374c10301a10161005375a000            | a map with a key that has no value
-            005374c10502a101ff40005375a000          | a string that is not UTF-8
-            005374c10502a101613f005375a000          | a type 3f where a value is due
-            005374c10602a101614040005375a000        | a collection whose items do not fill it
-            005374c00100005375a000                  | a section that is no map
-            005370c10100005375a000                  | a section that is no list
-            005370c003015700005375a000              | a type 57 where a boolean is due
-            005370c0060240700000012c005375a000      | a number that is larger than 255
-            005370c003014040005375a000              | a section with more fields than there are
-            005373c003015400005375a000              | a type 54 where an unsigned integer is due
+            00                                      | truncated message section
+            41                                      | expected a message section
+            005379a00100                            | unknown message section
+            005370c00101                            | truncated message section
+            005370c0020141                          | message has no body
+            005375a0050000                          | value length 6 exceeds the 3 bytes remaining
+            005375a10161                            | the body's type does not match its section
+            005375a000005370c0020141                | unexpected section after the body
+            005375a000005378c10100005375a000        | unexpected section after the body
+            005374c10100005374c10100005375a000      | expected a body section
+            005374c10301a10161005375a000            | a map has a key without a value
+            005374c10502a101ff40005375a000          | invalid UTF-8 in a string
+            005374c10502a101613f005375a000          | expected a value, got type code 0x3f
+            005374c10602a101614040005375a000        | a collection's size does not match its items
+            005374c00100005375a000                  | expected a map in this section
+            005370c10100005375a000                  | expected a list in this section
+            005370c003015700005375a000              | expected a boolean, got type code 0x57
+            005370c0060240700000012c005375a000      | number exceeds the maximum of 255
+            005370c003014040005375a000              | too many fields in a section
+            005373c003015400005375a000              | expected an unsigned integer, got type code 0x54
             """)
     void whatIsNoMessageIsRefused(String hex, String why) {
         assertThatThrownBy(() -> read(HexFormat.of().parseHex(hex)))

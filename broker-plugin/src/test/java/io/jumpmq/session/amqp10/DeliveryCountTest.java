@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a quorum queue's consumers are told about earlier deliveries, as in RabbitMQ 4.2. */
+/** How a quorum queue reports earlier deliveries to its consumers, as in RabbitMQ 4.2. */
 class DeliveryCountTest {
     private Conversation talk;
 

@@ -91,7 +91,7 @@ class LimitsTest {
         expect(
                 client.hear(Close.class).getError(),
                 "amqp:connection:framing-error",
-                "channel 64 is beyond channel-max 63");
+                "channel 64 exceeds channel-max 63");
         assertThat(client.isClosed()).isTrue();
     }
 
@@ -111,10 +111,7 @@ class LimitsTest {
     @Test
     void aLinkBeyondTheLastEndsItsSession() {
         say(0, FrameClient.consumer(OpenConnection.MAX_LINKS, QUEUE, false));
-        expect(
-                client.hear(End.class).getError(),
-                "amqp:connection:framing-error",
-                "handle 256 is beyond handle-max 255");
+        expect(client.hear(End.class).getError(), "amqp:connection:framing-error", "handle 256 exceeds handle-max 255");
         say(1, FrameClient.begin(10));
         client.hear(Begin.class);
     }
@@ -165,7 +162,7 @@ class LimitsTest {
         client.say(0, transfer(0, false), EMPTY_BODY);
         node.settle();
         Rejected rejected = (Rejected) client.hear(Disposition.class).getState();
-        expect(rejected.getError(), "amqp:invalid-field", "without an address in its field 'to'");
+        expect(rejected.getError(), "amqp:invalid-field", "must have a 'to' address");
         Transfer settled = transfer(1, false);
         settled.setSettled(true);
         client.say(0, settled, EMPTY_BODY);
@@ -173,7 +170,7 @@ class LimitsTest {
         expect(
                 client.hear(Detach.class).getError(),
                 "amqp:invalid-field",
-                "field 'to'"); // There is no other way to tell.
+                "must have a 'to' address"); // There is no other way to tell.
     }
 
     /** Opens a connection alone. */
@@ -191,8 +188,13 @@ class LimitsTest {
     @Test
     void whatCannotBeAgreedOnEndsTheConnection() {
         expectRefused(
-                open -> open.setMaxFrameSize(UnsignedInteger.valueOf(511)), "amqp:frame-size-too-small", "below 512");
-        expectRefused(open -> open.setIdleTimeOut(UnsignedInteger.valueOf(999)), "amqp:not-allowed", "below 1000");
+                open -> open.setMaxFrameSize(UnsignedInteger.valueOf(511)),
+                "amqp:frame-size-too-small",
+                "below the minimum of 512");
+        expectRefused(
+                open -> open.setIdleTimeOut(UnsignedInteger.valueOf(999)),
+                "amqp:not-allowed",
+                "below the minimum of 1000");
         expectRefused(open -> open.setHostname("vhost:none"), "amqp:not-found", "vhost none not found");
     }
 
@@ -211,7 +213,7 @@ class LimitsTest {
         client.hear();
         client.say(Unpooled.buffer().writeInt(131_073).writeByte(2).writeByte(0).writeShort(0));
         node.settle();
-        expect(client.hear(Close.class).getError(), "amqp:connection:framing-error", "a frame of 131073 bytes");
+        expect(client.hear(Close.class).getError(), "amqp:connection:framing-error", "frame size 131073 exceeds");
     }
 
     @Test

@@ -285,14 +285,14 @@ class ManagementNodeTest {
     @CsvSource(delimiter = '|', textBlock = """
             404 | GET    | /queues/none                        |         | no queue 'none' in vhost '/'
             404 | DELETE | /queues/none/messages               |         | no queue 'none' in vhost '/'
-            404 | GET    | /queues                             |         | no request: GET /queues
-            404 | POST   | /queues/q                           |         | no request: POST /queues/q
-            404 | GET    | none                                |         | no request: GET none
+            404 | GET    | /queues                             |         | unknown management request: GET /queues
+            404 | POST   | /queues/q                           |         | unknown management request: POST /queues/q
+            404 | GET    | none                                |         | unknown management request: GET none
             400 | PUT    | /queues/                            |         | declare queue with empty name not allowed
             400 | PUT    | /queues/a%0Ab                       |         | Bad name 'a/b': line feed and carriage return characters not allowed
-            400 | PUT    | /queues/%zz                         |         | not percent-encoded: '%zz'
-            400 | PUT    | /queues/q                           | color   | bad field 'color'
-            400 | PUT    | /queues/q                           | durable | bad value of 'durable': red
+            400 | PUT    | /queues/%zz                         |         | invalid percent-encoding: '%zz'
+            400 | PUT    | /queues/q                           | color   | unknown field 'color'
+            400 | PUT    | /queues/q                           | durable | invalid value for 'durable': red
             400 | DELETE | /queues/a%0Ab                       |         | Bad name 'a/b': line feed and carriage return characters not allowed
             403 | PUT    | /queues/amq.q                       |         | queue 'amq.q' in vhost '/' starts with reserved prefix 'amq.'
             403 | PUT    | /exchanges/amq.x                    |         | exchange 'amq.x' in vhost '/' starts with reserved prefix 'amq.'
@@ -300,8 +300,8 @@ class ManagementNodeTest {
             403 | PUT    | /exchanges/                         |         | operation not permitted on the default exchange
             409 | PUT    | /exchanges/amq.direct               | type    | inequivalent arg 'type' for exchange 'amq.direct' in vhost '/': received 'topic' but current is 'direct'
             400 | PUT    | /exchanges/x                        | type    | unknown exchange type 'red'
-            400 | POST   | /bindings                           | source  | a binding has a source, a key, and a queue or an exchange
-            400 | GET    | /bindings?src=x&key=                |         | a binding has a source, a key, and a queue or an exchange
+            400 | POST   | /bindings                           | source  | a binding requires a source, a binding key, and either a destination queue or a destination exchange
+            400 | GET    | /bindings?src=x&key=                |         | a binding requires a source, a binding key, and either a destination queue or a destination exchange
             403 | GET    | /bindings?src=&dstq=q&key=          |         | operation not permitted on the default exchange
             """)
     void mistakesAreAnsweredWithWhatIsWrong(int status, String method, String to, @Nullable String field, String why) {
@@ -315,7 +315,7 @@ class ManagementNodeTest {
     @Test
     void namesAndKeysHaveUpTo255Bytes() {
         String tooLong = "x".repeat(256);
-        Response refused = new Response(400, "a name or key of more than 255 bytes");
+        Response refused = new Response(400, "a name or key must be at most 255 bytes long");
         assertThat(ask("PUT", "/queues/" + tooLong, Map.of())).isEqualTo(refused);
         assertThat(ask("PUT", "/exchanges/" + tooLong, Map.of())).isEqualTo(refused);
         assertThat(ask("POST", "/bindings", binding(tooLong, Map.of()))).isEqualTo(refused);
