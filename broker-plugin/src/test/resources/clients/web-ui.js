@@ -83,7 +83,7 @@ class Window {
 
   async login(user = 'guest', password = 'guest') {
     await this.page.goto(base);
-    await this.page.getByLabel('User').fill(user);
+    await this.page.getByLabel('Username').fill(user);
     await this.page.getByLabel('Password').fill(password);
     await this.page.getByRole('button', {name: 'Log in'}).click();
   }
@@ -113,7 +113,7 @@ const scenarios = {
     const {page} = window;
     window.expected.add(401);
     await window.login('guest', 'wrong');
-    await page.getByText('Wrong user or password.').waitFor();
+    await page.getByText('Wrong username or password.').waitFor();
     assert.strictEqual(await page.locator('#shell').isVisible(), false);
     assert.strictEqual(await page.evaluate(() => sessionStorage.length), 0, 'a wrong password is kept');
 
@@ -147,16 +147,16 @@ const scenarios = {
     let form = await unfold(page, 'Declare an exchange');
     await form.getByLabel('Name', {exact: true}).fill('orders');
     await form.getByRole('button', {name: 'Declare'}).click();
-    await page.getByText('Exchange orders is declared.').waitFor();
+    await page.getByText('Exchange orders declared.').waitFor();
     await window.visit('queues');
     form = await unfold(page, 'Declare a queue');
     for (const queue of ['red', 'green', 'blue']) {
       await form.getByLabel('Name', {exact: true}).fill(queue);
       await form.getByRole('button', {name: 'Declare'}).click();
-      await page.getByText(`Queue ${queue} is declared.`).waitFor();
+      await page.getByText(`Queue ${queue} declared.`).waitFor();
     }
     await window.visit('exchanges', '/', 'orders');
-    form = await unfold(page, 'Bind something');
+    form = await unfold(page, 'Add a binding');
     for (const [queue, weight] of [['red', 1], ['green', 2], ['blue', 3]]) {
       await form.getByLabel('Destination', {exact: true}).fill(queue);
       await form.getByLabel('Weight').fill(String(weight));
@@ -164,7 +164,7 @@ const scenarios = {
       await page.getByText(`${queue} is bound.`).waitFor();
     }
 
-    await page.getByRole('link', {name: 'Its ring'}).click();
+    await page.getByRole('link', {name: 'View ring'}).click();
     await page.locator('svg.ring').waitFor();
     assert.strictEqual(await page.locator('.sector:not(.plan)').count(), 3);
     assert.match(await page.locator('svg.ring').getAttribute('aria-label'), /red 16\.7 %, green 33\.3 %, blue 50\.0 %/);
@@ -213,10 +213,10 @@ const scenarios = {
     await page.locator('.center', {hasText: `epoch ${ring.epoch}`}).waitFor();
     assert.notStrictEqual(await drawn(), before, 'the ring is drawn as before');
     await page.locator('.plan.idle').waitFor();
-    await page.getByRole('table', {name: 'Changes of the ring'}).getByText('red: 1 → 4').waitFor();
+    await page.getByRole('table', {name: 'Change history'}).getByText('red: 1 → 4').waitFor();
 
     // Whose changes they were, and back again.
-    const changes = page.getByRole('table', {name: 'Changes of the ring'});
+    const changes = page.getByRole('table', {name: 'Change history'});
     await changes.locator('tr', {hasText: 'red: 1 → 4'}).getByText('guest', {exact: true}).waitFor();
     await page.getByRole('button', {name: `Revert to before epoch ${ring.epoch}`}).click();
     const question = page.getByRole('dialog');
@@ -242,7 +242,7 @@ const scenarios = {
     await eventually(async () => assert.ok(await apply.isEnabled()));
     for (const wrong of ['-5', '', '2.5', '10001', '1e2']) {
       await green.fill(wrong);
-      await page.locator('tr', {has: green}).getByText('A whole number from 0 to 10,000.').waitFor();
+      await page.locator('tr', {has: green}).getByText('Enter a whole number from 0 to 10,000.').waitFor();
       assert.strictEqual(await green.getAttribute('aria-invalid'), 'true');
       assert.ok(await apply.isDisabled(), `“${wrong}” can be applied`);
       await green.blur();
@@ -273,7 +273,7 @@ const scenarios = {
       await route.continue();
     }, {times: 1});
     await page.getByRole('button', {name: 'Apply'}).click();
-    await page.getByText('Somebody else changed this ring').waitFor();
+    await page.getByText('The ring changed after the preview').waitFor();
     const theirs = await api('GET', ['rings', '/', 'orders']);
     assert.strictEqual(theirs.destinations.find(d => d.destination === 'green').weight, 2);
     await page.locator('.center', {hasText: `epoch ${theirs.epoch}`}).waitFor();
@@ -285,11 +285,11 @@ const scenarios = {
 
     // Put on, taken off, by others, without a reload.
     await api('PUT', ['queues', '/', 'black'], {});
-    await page.getByLabel('Put on the ring').fill('black');
+    await page.getByLabel('New destination').fill('black');
     await page.getByRole('button', {name: 'Add', exact: true}).click();
     await page.getByText('new', {exact: true}).waitFor();
     await page.getByLabel('Weight of blue', {exact: true}).fill('0');
-    await page.getByText('leaves', {exact: true}).waitFor();
+    await page.getByText('removed', {exact: true}).waitFor();
     await page.getByRole('button', {name: 'Reset'}).click();
     await page.locator('.plan.idle').waitFor();
     assert.strictEqual(await page.getByLabel('Weight of blue', {exact: true}).inputValue(), String(weight));
@@ -307,7 +307,7 @@ const scenarios = {
     await window.login();
     await banner('Node n3 is unreachable.');
     await banner('Keys are down: 50.0 % on orders');
-    await page.getByText('No answer from n3').waitFor();
+    await page.getByText('No response from n3').waitFor();
     await page.getByRole('table', {name: 'Dropped messages'}).getByText('unreachable').waitFor();
     await row('n3').locator('.badge.bad', {hasText: 'down'}).waitFor();
     assert.deepStrictEqual(await row('n1').locator('.badge').allInnerTexts(), ['running']);
@@ -417,7 +417,7 @@ const scenarios = {
     await page.getByText('“lost” has no name.').waitFor();
     await form.getByLabel('Headers: name').last().fill('tenant');
     await form.getByRole('button', {name: 'Publish'}).click();
-    await page.getByText('“tenant” is there twice.').waitFor();
+    await page.getByText('“tenant” appears more than once.').waitFor();
     assert.strictEqual((await api('GET', ['queues', '/', 'letters'])).messages, 0);
     await form.getByRole('button', {name: 'Headers: remove this row'}).last().click();
     await form.getByRole('button', {name: 'Publish'}).click();
@@ -442,12 +442,12 @@ const scenarios = {
     form = await unfold(page, 'Move messages');
     await form.getByLabel('To exchange').fill('sorting');
     await form.getByRole('button', {name: 'Move'}).click();
-    await page.getByText('2 messages are moved to sorting; the next one stays: no queue takes it from there.').waitFor();
+    await page.getByText('2 messages moved to sorting; stopped at the next one:').waitFor();
     await form.getByLabel('To exchange').fill('amq.default');
     await form.getByLabel('With routing key').fill('archive');
     await form.getByLabel('Messages').fill('1');
     await form.getByRole('button', {name: 'Move'}).click();
-    await page.getByText('1 message is moved to amq.default.').waitFor();
+    await page.getByText('1 message moved to amq.default.').waitFor();
     const count = async queue => (await api('GET', ['queues', '/', queue])).messages;
     await eventually(async () => assert.deepStrictEqual([await count('letters'), await count('archive')], [1, 3]));
 
@@ -466,7 +466,7 @@ const scenarios = {
     assert.strictEqual((await api('GET', ['queues', '/', 'letters'])).messages, 1);
     await question.getByLabel('Name').fill('letters');
     await purge.click();
-    await page.getByText('Queue letters is purged.').waitFor();
+    await page.getByText('Queue letters purged.').waitFor();
     await eventually(async () => assert.strictEqual((await api('GET', ['queues', '/', 'letters'])).messages, 0));
 
     await ask('Delete…');
@@ -484,7 +484,7 @@ const scenarios = {
     await ask('Delete…');
     await question.getByLabel('Name').fill('letters');
     await page.keyboard.press('Enter');
-    await page.getByText('Queue letters is deleted.').waitFor();
+    await page.getByText('Queue letters deleted.').waitFor();
     const left = await api('GET', ['queues', '/']);
     assert.ok(!left.some(queue => queue.name === 'letters'));
     await window.close();
@@ -530,17 +530,17 @@ const scenarios = {
     // On every page, definitions too, which asks for nothing itself.
     for (const name of ['overview', 'rings', 'connections', 'queues', 'exchanges', 'users', 'policies', 'vhosts', 'definitions']) {
       await window.visit(name);
-      await page.locator('.alarm', {hasText: /^Memory alarm: publishers wait\. Messages take 3(\.\d)? MiB of memory; the limit is 1 MiB\./}).waitFor();
+      await page.locator('.alarm', {hasText: /^Memory alarm: publishers are blocked\. Messages use 3(\.\d)? MiB of memory; the limit is 1 MiB\./}).waitFor();
     }
     await page.locator('.alarm').getByRole('link').click();
     await page.locator('.badge', {hasText: 'memory alarm'}).waitFor();
-    await page.getByRole('table', {name: 'Memory by kind'}).getByText('Messages in queues').waitFor();
-    await page.locator('.facts div', {hasText: /^Messages, of the watermark3(\.\d)? MiB of 1 MiB$/}).waitFor();
+    await page.getByRole('table', {name: 'Memory by category'}).getByText('Messages in queues').waitFor();
+    await page.locator('.facts div', {hasText: /^Message memory \/ high watermark3(\.\d)? MiB of 1 MiB$/}).waitFor();
     // Settings and log, which only administrators see.
     const settings = page.getByRole('table', {name: 'Settings'});
     await settings.getByText('********').waitFor();
     assert.strictEqual(await settings.getByText('heartbeat').count(), 0, 'a setting that nobody has set');
-    await page.getByLabel('Only what is set').uncheck();
+    await page.getByLabel('Hide defaults').uncheck();
     await settings.getByText('heartbeat').waitFor();
     await page.getByLabel('Filter by key').fill('default_');
     assert.strictEqual(await settings.getByText('heartbeat').count(), 0, 'what does not fit the filter');
@@ -591,7 +591,7 @@ const scenarios = {
     assert.ok(await points('Queued messages') >= 3, 'the chart begins now');
     assert.ok(await highest('Queued messages') < 100, 'the messages are not in it');
     assert.ok(await highest('Message rates') < 100, 'what was published before is not in it');
-    await page.getByLabel('Show', {exact: true}).selectOption('one hour');
+    await page.getByLabel('Time range', {exact: true}).selectOption('last hour');
     await page.locator('.chart').first().waitFor();
     await window.visit('exchanges', '/', 'charted');
     await page.locator('.chart').first().waitFor();
@@ -619,29 +619,29 @@ const scenarios = {
     await page.getByLabel('Filter by name').fill('listed-1');
     await eventually(async () => assert.match(await total(), /^Total\s+1\s/));
     const usual = await heads();
-    assert.ok(usual.includes('Features') && !usual.includes('Bodies'), `${usual}`);
+    assert.ok(usual.includes('Features') && !usual.includes('Message bytes'), `${usual}`);
     await page.locator('summary', {hasText: 'Columns'}).click();
     const choices = page.locator('.choices');
     assert.strictEqual(await choices.getByLabel('Name', {exact: true}).count(), 0, 'a list without names');
-    await choices.getByLabel('Bodies').check();
+    await choices.getByLabel('Message bytes').check();
     await choices.getByLabel('Features').uncheck();
     await table.getByText('1 KiB').first().waitFor();
     await page.screenshot({path: path.join(shots, 'columns-1280.png')});
-    assert.deepStrictEqual(await heads(), [...usual.filter(name => name !== 'Features'), 'Bodies']);
+    assert.deepStrictEqual(await heads(), [...usual.filter(name => name !== 'Features'), 'Message bytes']);
     await page.getByRole('heading', {name: 'Queues'}).click();
     assert.strictEqual(await choices.isVisible(), false, 'the choice goes on covering the list');
     // Kept, here only, and shown where there is little room.
     await page.reload();
-    await eventually(async () => assert.ok((await heads()).includes('Bodies')));
+    await eventually(async () => assert.ok((await heads()).includes('Message bytes')));
     await page.setViewportSize({width: 400, height: 800});
-    assert.ok(await table.getByRole('columnheader', {name: 'Bodies'}).isVisible());
+    assert.ok(await table.getByRole('columnheader', {name: 'Message bytes'}).isVisible());
     assert.ok(await table.getByRole('columnheader', {name: 'State'}).isVisible(), 'what was chosen is left out');
     await page.setViewportSize({width: 1280, height: 900});
     await window.visit('exchanges');
     await eventually(async () => assert.ok((await page.getByRole('table', {name: 'Exchanges'}).locator('thead th').allInnerTexts()).includes('Features')));
     await window.visit('queues');
     await page.locator('summary', {hasText: 'Columns'}).click();
-    await page.getByRole('button', {name: 'As usual'}).click();
+    await page.getByRole('button', {name: 'Restore defaults'}).click();
     await eventually(async () => assert.deepStrictEqual(await heads(), usual));
     assert.ok(await choices.getByLabel('Features').isChecked());
     await page.keyboard.press('Escape');
@@ -726,7 +726,7 @@ const scenarios = {
     await harmless('exchanges', HOSTILE, HOSTILE);
     assert.strictEqual(await page.locator('#content h1').innerText(), HOSTILE);
     await harmless('exchanges', HOSTILE, 'topics');
-    await page.getByRole('table', {name: 'Bindings from here'}).getByText(HOSTILE).first().waitFor();
+    await page.getByRole('table', {name: 'Outgoing bindings'}).getByText(HOSTILE).first().waitFor();
     await harmless('users', HOSTILE);
     await page.getByRole('table', {name: 'Permissions'}).getByText(HOSTILE).waitFor();
     await harmless('rings', HOSTILE, HOSTILE);
@@ -744,7 +744,7 @@ const scenarios = {
     await page.getByRole('button', {name: 'Delete…'}).click();
     await page.getByRole('dialog').getByLabel('Name').fill(HOSTILE);
     await page.getByRole('dialog').getByRole('button', {name: 'Delete the queue'}).click();
-    await page.getByText(`Queue ${HOSTILE} is deleted.`).waitFor();
+    await page.getByText(`Queue ${HOSTILE} deleted.`).waitFor();
     assert.strictEqual(await page.locator('img[src="x"]').count(), 0);
 
     // What a browser would take for "the folder above" is not asked for at all.
@@ -765,7 +765,7 @@ const scenarios = {
     let form = await unfold(page, 'Add a virtual host');
     await form.getByLabel('Name').fill('stage');
     await form.getByRole('button', {name: 'Add'}).click();
-    await page.getByText('Virtual host stage is there.').waitFor();
+    await page.getByText('Virtual host stage added.').waitFor();
     await page.locator('#vhost option', {hasText: 'stage'}).waitFor({state: 'attached'});
     await window.visit('users');
     form = await unfold(page, 'Add a user');
@@ -783,7 +783,7 @@ const scenarios = {
     form = await unfold(page, 'Change tags and password');
     await form.getByLabel('monitoring').check();
     await form.getByRole('button', {name: 'Change'}).click();
-    await page.getByText('User anna is changed.').waitFor();
+    await page.getByText('User anna updated.').waitFor();
     assert.deepStrictEqual((await api('GET', ['whoami'], undefined, 'anna:secret')).tags.sort(), ['management', 'monitoring']);
     await window.visit('policies');
     form = await unfold(page, 'Add or replace a policy');
@@ -794,7 +794,7 @@ const scenarios = {
     await form.getByLabel('Definition: name').fill('max-length');
     await form.getByLabel('Definition: value').fill('10');
     await form.getByRole('button', {name: 'Save'}).click();
-    await page.getByText('Policy short is saved.').waitFor();
+    await page.getByText('Policy short saved.').waitFor();
     assert.deepStrictEqual((await api('GET', ['policies', '/', 'short'])).definition, {'max-length': 10});
 
     // Edited, with a hint for each key; the operator's is told by its name.
@@ -808,7 +808,7 @@ const scenarios = {
     assert.strictEqual(await form.getByLabel('Priority').inputValue(), '3');
     assert.deepStrictEqual(
         await form.getByLabel('Definition: value').evaluateAll(all => all.map(one => one.value)), ['10', 'reject-publish']);
-    await form.locator('.row small', {hasText: 'The most messages that wait.'}).waitFor();
+    await form.locator('.row small', {hasText: 'The maximum number of ready messages.'}).waitFor();
     await form.locator('.row small', {hasText: 'What a full queue does'}).waitFor();
     await form.getByLabel('Definition: value').first().fill('20');
     await form.getByRole('button', {name: 'Add a row'}).click();
@@ -829,7 +829,7 @@ const scenarios = {
     await form.getByLabel('Definition: name').fill('max-length');
     await form.getByLabel('Definition: value').fill('5');
     await form.getByRole('button', {name: 'Save'}).click();
-    await page.getByText('Policy tighter is saved.').waitFor();
+    await page.getByText('Policy tighter saved.').waitFor();
     await api('PUT', ['queues', '/', 'short-1'], {});
     await window.visit('queues', '/', 'short-1');
     await page.locator('.facts div', {hasText: /^Policyshort$/}).waitFor();
@@ -851,7 +851,7 @@ const scenarios = {
     await page.getByRole('button', {name: 'Import…'}).click();
     await page.getByRole('dialog').getByLabel('Name').fill('definitions.json');
     await page.getByRole('dialog').getByRole('button', {name: 'Import'}).click();
-    await page.getByText('definitions.json is imported.').waitFor();
+    await page.getByText('definitions.json imported.').waitFor();
     assert.strictEqual((await api('GET', ['rings', '/', 'exported'])).digest, before.digest);
 
     // What an import leaves out stays on the page. The file is UTF-16, as PowerShell saves it.
@@ -863,7 +863,7 @@ const scenarios = {
     await page.getByRole('dialog').getByRole('button', {name: 'Import'}).click();
     await page.getByText('streams.json was imported only in part.').waitFor();
     await page.getByRole('table', {name: 'Skipped'}).getByText('audit').waitFor();
-    assert.strictEqual(await page.getByText('streams.json is imported.').count(), 0);
+    assert.strictEqual(await page.getByText('streams.json imported.').count(), 0);
     await window.close();
   },
 
@@ -995,7 +995,7 @@ const scenarios = {
     window.unreachable = true;
     await page.route('**/api/**', route => route.abort());
     await page.clock.runFor(3000);
-    const banner = page.getByText('The broker does not answer.');
+    const banner = page.getByText('Cannot reach the broker.');
     await banner.waitFor();
     await page.unroute('**/api/**');
     await page.clock.runFor(3000);

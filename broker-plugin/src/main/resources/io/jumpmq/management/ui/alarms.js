@@ -6,8 +6,8 @@ import { clusterBanner } from "./outage.js";
 import { href } from "./routes.js";
 
 const TOLD = {
-    memory: ({ value, limit }) => `Messages take ${bytes(value)} of memory; the limit is ${bytes(limit)}.`,
-    disk: ({ value, limit }) => `${bytes(value)} of the disk are free; the limit is ${bytes(limit)}.`,
+    memory: ({ value, limit }) => `Messages use ${bytes(value)} of memory; the limit is ${bytes(limit)}.`,
+    disk: ({ value, limit }) => `Free disk space is ${bytes(value)}; the limit is ${bytes(limit)}.`,
 };
 
 /** Shows the alarms there are, with what is measured and what is allowed, and the nodes that are unreachable. */
@@ -22,7 +22,7 @@ export async function showAlarms(view, host) {
                 "p",
                 { class: "banner alarm", "data-key": `${alarm.node} ${alarm.resource}` },
                 // Said once: the numbers beside it go on changing.
-                h("strong", { role: "alert" }, `${alarm.resource === "memory" ? "Memory" : "Disk"} alarm: publishers wait.`),
+                h("strong", { role: "alert" }, `${alarm.resource === "memory" ? "Memory" : "Disk"} alarm: publishers are blocked.`),
                 " ",
                 h("span", null, TOLD[alarm.resource](alarm)),
                 " ",

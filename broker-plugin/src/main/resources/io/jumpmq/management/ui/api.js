@@ -28,7 +28,7 @@ export function remembered() {
 function segment(text) {
     // Browsers resolve "." and ".." even when percent-encoded: a queue named ".." would turn a request into another one.
     if (text === "." || text === "..") {
-        throw new ApiError(0, "unaddressable", `A browser cannot address what is named “${text}”: use the command line.`);
+        throw new ApiError(0, "unaddressable", `A browser cannot address an object named “${text}”: use the command line.`);
     }
     return encodeURIComponent(text);
 }
@@ -61,18 +61,18 @@ export async function call(method, path, { query = {}, body, headers = {}, signa
         if (error.name === "AbortError") {
             throw error;
         }
-        throw new ApiError(0, "unreachable", "The broker does not answer.");
+        throw new ApiError(0, "unreachable", "Cannot reach the broker.");
     }
     const text = await response.text();
     let document = null;
     try {
         document = text === "" ? null : JSON.parse(text);
     } catch {
-        throw new ApiError(response.status, "unreadable", `The answer to ${method} ${url} is not JSON.`);
+        throw new ApiError(response.status, "unreadable", `The response to ${method} ${url} is not valid JSON.`);
     }
     if (!response.ok) {
         const reason = typeof document?.reason === "string" ? document.reason : response.statusText;
-        throw new ApiError(response.status, document?.error ?? "", reason || `Status ${response.status}`);
+        throw new ApiError(response.status, document?.error ?? "", reason || `HTTP status ${response.status}`);
     }
     return document;
 }

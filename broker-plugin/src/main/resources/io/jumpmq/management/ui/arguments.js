@@ -25,7 +25,7 @@ const READERS = {
         try {
             return JSON.parse(value);
         } catch {
-            throw new Error(`“${value}” is not JSON.`);
+            throw new Error(`“${value}” is not valid JSON.`);
         }
     },
 };
@@ -116,7 +116,7 @@ export function argumentsEditor(title, known = {}) {
                 // Neither is a value left out, nor one of two: what is sent is what is seen.
                 if (name.value === "" || Object.hasOwn(all, name.value)) {
                     name.focus();
-                    throw new Error(name.value === "" ? `“${value.value}” has no name.` : `“${name.value}” is there twice.`);
+                    throw new Error(name.value === "" ? `“${value.value}” has no name.` : `“${name.value}” appears more than once.`);
                 }
                 all[name.value] = READERS[type.value](value.value);
             }

@@ -18,7 +18,7 @@ function link(vhost, type, name) {
 async function unbind(view, binding) {
     const sure = await confirmByName({
         title: "Unbind?",
-        text: "Messages of this binding no longer reach its destination.",
+        text: "Messages will no longer be routed through this binding.",
         name: binding.destination,
         button: "Unbind",
     });
@@ -33,7 +33,7 @@ async function unbind(view, binding) {
                 binding.destination,
                 binding.properties_key,
             ]);
-            notice("Unbound.");
+            notice("Binding removed.");
             await view.refresh();
         });
     }
@@ -54,7 +54,7 @@ export function bindingsTable(view, { caption, side, bindings, weights = false }
             { title: weights ? "Weight" : "Routing key", cell: b => h("code", null, b.routing_key) },
             { title: "Arguments", minor: true, cell: b => jsonText(b.arguments) },
             {
-                title: "Change",
+                title: "Actions",
                 cell: b =>
                     b.source !== "" && h("button", { type: "button", onclick: () => unbind(view, b) }, "Unbind"),
             },
@@ -71,9 +71,9 @@ export function bindTo(view, vhost, exchange, { weights }) {
     return form({
         button: "Bind",
         fields: [
-            field("Destination's type", type),
+            field("Destination type", type),
             field("Destination", destination),
-            weights ? field("Weight", key, "The number of buckets, 1 to 10,000: its share of the keys.") : field("Routing key", key),
+            weights ? field("Weight", key, "The number of buckets, 1 to 10,000. It determines the destination's share of the keys.") : field("Routing key", key),
             args.element,
         ],
         submit: async () => {
@@ -96,7 +96,7 @@ export function bindFrom(view, vhost, queue) {
         button: "Bind",
         fields: [
             field("From exchange", source),
-            field("Routing key", key, "For a consistent-hash exchange: the weight."),
+            field("Routing key", key, "For a consistent-hash exchange, this is the weight."),
             args.element,
         ],
         submit: async () => {

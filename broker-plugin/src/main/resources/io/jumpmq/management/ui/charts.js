@@ -106,16 +106,16 @@ export function levels(details) {
 }
 
 const SPANS = [
-    ["60/5", "the last minute"],
-    ["600/10", "ten minutes"],
-    ["3600/60", "one hour"],
+    ["60/5", "last minute"],
+    ["600/10", "last ten minutes"],
+    ["3600/60", "last hour"],
 ];
 
 /** A choice of how far charts go back, and what to ask the broker for its samples of that. */
 export function spanChoice(changed) {
     const input = choice(SPANS, { value: SPANS[0][0], onchange: changed });
     return {
-        element: field("Show", input),
+        element: field("Time range", input),
         query: () => {
             const [age, step] = input.value.split("/");
             return { lengths_age: age, lengths_incr: step, msg_rates_age: age, msg_rates_incr: step };

@@ -28,8 +28,8 @@ const CONNECTION_COLUMNS = [
     figures("From client", c => c.recv_oct_details?.rate, octets, { minor: true, sort: "recv_oct_details.rate" }),
     figures("To client", c => c.send_oct_details?.rate, octets, { minor: true, sort: "send_oct_details.rate" }),
     { title: "TLS", extra: true, cell: c => (c.ssl ? (c.ssl_protocol ?? "yes") : "no") },
-    { title: "Connected", sort: "connected_at", extra: true, cell: c => dateTime(c.connected_at) },
-    { title: "Library", extra: true, cell: c => c.client_properties?.product ?? "–" },
+    { title: "Connected at", sort: "connected_at", extra: true, cell: c => dateTime(c.connected_at) },
+    { title: "Client library", extra: true, cell: c => c.client_properties?.product ?? "–" },
     { title: "Heartbeat", sort: "timeout", extra: true, numeric: true, cell: c => `${c.timeout} s` },
 ];
 const CHANNEL_COLUMNS = [
@@ -58,7 +58,7 @@ const USER = { title: "User", minor: true, sort: "channel_details.user", cell: c
 const SUBSCRIPTION = [
     { title: "Consumer tag", sort: "consumer_tag", cell: c => c.consumer_tag },
     { title: "Active", minor: true, cell: c => (c.active ? "yes" : "waiting") },
-    { title: "Acknowledges", minor: true, cell: c => (c.ack_required ? "yes" : "no") },
+    { title: "Ack required", minor: true, cell: c => (c.ack_required ? "yes" : "no") },
     { title: "Prefetch", numeric: true, minor: true, cell: c => count(c.prefetch_count) },
 ];
 
@@ -80,7 +80,7 @@ export function connectionsPage(view) {
         byVhost: false,
         columns: CONNECTION_COLUMNS,
         key: c => c.name,
-        empty: "Nobody is connected.",
+        empty: "No connections.",
     });
 }
 
@@ -93,7 +93,7 @@ export function channelsPage(view) {
         byVhost: false,
         columns: CHANNEL_COLUMNS,
         key: c => c.name,
-        empty: "No channel is open.",
+        empty: "No channels.",
     });
 }
 
@@ -105,7 +105,7 @@ export function consumersPage(view) {
         filter: "Filter by tag, queue or client",
         columns: [QUEUE, CHANNEL, CLIENT, USER, ...SUBSCRIPTION],
         key: consumerKey,
-        empty: "Nobody consumes.",
+        empty: "No consumers.",
     });
 }
 
@@ -116,14 +116,14 @@ export function connectionPage(view) {
     const close = async () => {
         const sure = await confirmByName({
             title: "Close this connection?",
-            text: "Its unacknowledged messages go back to their queues. Most clients connect again by themselves.",
+            text: "Its unacknowledged messages will be requeued. Most clients reconnect automatically.",
             name,
             button: "Close the connection",
         });
         if (sure) {
             await attempt(async () => {
-                await view.send("DELETE", ["connections", name], { headers: { "x-reason": "Closed in the web pages" } });
-                notice(`Connection ${name} is closed.`);
+                await view.send("DELETE", ["connections", name], { headers: { "x-reason": "Closed via management UI" } });
+                notice(`Connection ${name} closed.`);
                 location.hash = href("connections");
             });
         }
@@ -144,10 +144,10 @@ export function connectionPage(view) {
                 ["User", c.user],
                 ["Virtual host", c.vhost],
                 ["Protocol", c.protocol],
-                ["Encrypted", c.ssl ? "yes" : "no"],
-                ["Connected", dateTime(c.connected_at)],
+                ["TLS", c.ssl ? "yes" : "no"],
+                ["Connected at", dateTime(c.connected_at)],
                 ["Heartbeat", `${c.timeout} s`],
-                ["Largest frame", bytes(c.frame_max)],
+                ["Frame max", bytes(c.frame_max)],
                 ["From client", bytes(c.recv_oct)],
                 ["To client", bytes(c.send_oct)],
                 ["Client properties", jsonText(c.client_properties)],

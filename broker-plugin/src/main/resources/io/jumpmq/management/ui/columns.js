@@ -89,7 +89,7 @@ export class ColumnChoice {
                 box.input.checked = shown.has(title);
                 return box.element;
             }),
-            h("button", { type: "button", onclick: () => this.#forget() }, "As usual"),
+            h("button", { type: "button", onclick: () => this.#forget() }, "Restore defaults"),
         );
     }
 

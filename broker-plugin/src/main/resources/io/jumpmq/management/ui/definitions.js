@@ -14,14 +14,14 @@ function save(name, document_) {
 
 function scope() {
     const names = [...document.getElementById("vhost").options].map(option => option.value).filter(name => name !== "");
-    return choice([[EVERYTHING, "the whole broker"], ...names.map(name => [name, `virtual host ${name}`])]);
+    return choice([[EVERYTHING, "all virtual hosts"], ...names.map(name => [name, `virtual host ${name}`])]);
 }
 
 const path = vhost => (vhost === EVERYTHING ? ["definitions"] : ["definitions", vhost]);
 
 const REPORT_COLUMNS = [
-    { title: "What", cell: item => item.description },
-    { title: "Why", cell: item => item.reason },
+    { title: "Item", cell: item => item.description },
+    { title: "Reason", cell: item => item.reason },
 ];
 
 /** What an import has left out or warns of; nothing if there is neither. */
@@ -48,16 +48,16 @@ export function definitionsPage(view) {
     view.add(
         card(
             "Export",
-            h("p", null, "Users, virtual hosts, permissions, policies, exchanges, queues, bindings and rings, without messages. RabbitMQ reads the file, too."),
+            h("p", null, "Exports users, virtual hosts, permissions, policies, exchanges, queues, bindings and rings, but no messages. RabbitMQ can import the file too."),
             form({
                 button: "Download",
-                fields: [field("What", from)],
+                fields: [field("From", from)],
                 submit: async () => save(`jumpmq-definitions-${new Date().toISOString().slice(0, 10)}.json`, await view.get(path(from.value))),
             }),
         ),
         card(
             "Import",
-            h("p", null, "What is there already stays; rings are put back bucket for bucket, so that every key goes where it went."),
+            h("p", null, "Existing objects are not deleted. Rings are restored bucket by bucket, so every key is routed as it was at export."),
             form({
                 button: "Import…",
                 fields: [field("Into", to), field("File", file)],
@@ -65,7 +65,7 @@ export function definitionsPage(view) {
                     const chosen = file.files[0];
                     const sure = await confirmByName({
                         title: "Import these definitions?",
-                        text: "Users, permissions, policies and rings of the same name are replaced.",
+                        text: "Users, permissions, policies and rings with the same name will be replaced.",
                         name: chosen.name,
                         button: "Import",
                     });
@@ -75,7 +75,7 @@ export function definitionsPage(view) {
                         const report = await view.send("POST", path(to.value), { body: chosen, query: { report: true } });
                         patch(result, importReport(chosen.name, report));
                         if (report.complete) {
-                            notice(`${chosen.name} is imported.`);
+                            notice(`${chosen.name} imported.`);
                         }
                         await view.vhostsChanged();
                     }

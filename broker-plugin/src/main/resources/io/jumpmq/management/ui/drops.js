@@ -6,8 +6,8 @@ import { badge, table } from "./parts.js";
 
 const COLUMNS = [
     { title: "Reason", cell: row => row.reason.replaceAll("_", " ") },
-    { title: "Since the nodes started", numeric: true, cell: row => count(row.total) },
-    { title: "Now", numeric: true, cell: row => (row.rate > 0 ? badge(rate(row.rate), "change") : rate(row.rate)) },
+    { title: "Since node start", numeric: true, cell: row => count(row.total) },
+    { title: "Rate", numeric: true, cell: row => (row.rate > 0 ? badge(rate(row.rate), "change") : rate(row.rate)) },
 ];
 
 /** Turns the successive overviews of one page into tables of totals and rates. */
@@ -16,7 +16,7 @@ export class DropTable {
 
     next(overview) {
         if (!overview.message_drops) {
-            return h("p", { class: "empty" }, "Dropped messages are shown to users with the tag “monitoring”.");
+            return h("p", { class: "empty" }, "Viewing dropped messages requires the “monitoring” tag.");
         }
         const now = { at: performance.now(), totals: overview.message_drops, missing: String(overview.unanswered_nodes) };
         // The totals jump when a node stops or starts to answer, which is no rate.
@@ -29,6 +29,6 @@ export class DropTable {
                 total,
                 rate: before && Math.max(0, ((total - (before.totals[reason] ?? 0)) * 1000) / (now.at - before.at)),
             }));
-        return table({ caption: "Dropped messages", columns: COLUMNS, rows, key: row => row.reason, empty: "No message has been dropped." });
+        return table({ caption: "Dropped messages", columns: COLUMNS, rows, key: row => row.reason, empty: "No dropped messages." });
     }
 }

@@ -22,7 +22,7 @@ const COLUMNS = [
     {
         title: "Type",
         sort: "type",
-        cell: x => (x.type === HASHING ? h("a", { href: href("rings", x.vhost, x.name), class: "whole", title: "Its ring" }, x.type) : x.type),
+        cell: x => (x.type === HASHING ? h("a", { href: href("rings", x.vhost, x.name), class: "whole", title: "View ring" }, x.type) : x.type),
     },
     { title: "Features", minor: true, cell: features },
     figures("In", x => x.message_stats?.publish_in_details?.rate, rate, { sort: "message_stats.publish_in_details.rate" }),
@@ -38,7 +38,7 @@ function features(x) {
         x.auto_delete && "auto-delete",
         x.internal && "internal",
         x.policy && `policy ${x.policy}`,
-        x.waits_for_type && "waits for its type: no plugin brings it",
+        x.waits_for_type && "unsupported type: plugin missing",
     ]);
 }
 
@@ -56,7 +56,7 @@ function declareForm(view) {
         const names = (await view.get(["overview"])).exchange_types.map(known => known.name);
         type.append(...names.filter(known => !TYPES.includes(known)).map(known => h("option", null, known)));
     });
-    const algorithm = choice([["", "the broker's default"], "jump", "jump-back", "rabbitmq"]);
+    const algorithm = choice([["", "broker default"], "jump", "jump-back", "rabbitmq"]);
     const hashed = choice([
         ["", "the routing key"],
         ["hash-header", "a header…"],
@@ -68,13 +68,13 @@ function declareForm(view) {
         null,
         h("legend", null, "Consistent hashing"),
         field("Algorithm", algorithm),
-        field("Hash", hashed),
-        field("Header's or property's name", hashedName),
+        field("Hash on", hashed),
+        field("Header or property name", hashedName),
     );
     const durable = checkbox("Durable", {});
     durable.input.checked = true;
-    const autoDelete = checkbox("Delete when the last binding goes", {});
-    const internal = checkbox("Internal: no client may publish", {});
+    const autoDelete = checkbox("Auto-delete when the last binding is removed", {});
+    const internal = checkbox("Internal: clients cannot publish to it", {});
     const args = argumentsEditor("Arguments", { "alternate-exchange": "text" });
     return form({
         button: "Declare",
@@ -105,7 +105,7 @@ function declareForm(view) {
                     arguments: all,
                 },
             });
-            notice(`Exchange ${name.value} is declared.`);
+            notice(`Exchange ${name.value} declared.`);
             await view.refresh();
         },
     });
@@ -125,8 +125,8 @@ export function exchangePage(view) {
     view.add(
         card("Exchange", what),
         h("div", { class: "card" }, span.element, plot),
-        card("Bindings from here", outgoing, bind),
-        card("Bindings to here", incoming),
+        card("Outgoing bindings", outgoing, bind),
+        card("Incoming bindings", incoming),
         folded("Publish a message", publishForm(view, vhost, name)),
     );
     if (!isDefault && !name.startsWith("amq.")) {
@@ -135,7 +135,7 @@ export function exchangePage(view) {
     view.live(async () => {
         const exchange = await view.get(["exchanges", vhost, name], span.query());
         const weights = exchange.type === HASHING;
-        patch(links, weights && h("a", { class: "button", href: href("rings", vhost, name) }, "Its ring"));
+        patch(links, weights && h("a", { class: "button", href: href("rings", vhost, name) }, "View ring"));
         patch(
             what,
             facts([
@@ -156,7 +156,7 @@ export function exchangePage(view) {
             series: [line("In", "publish_in", 0), line("Out", "publish_out", 1)],
         });
         if (!bind.hasChildNodes() && !isDefault) {
-            bind.append(folded("Bind something", bindTo(view, vhost, name, { weights })));
+            bind.append(folded("Add a binding", bindTo(view, vhost, name, { weights })));
         }
         const [from, to] = await Promise.all(
             ["source", "destination"].map(end => view.get(["exchanges", vhost, name, "bindings", end])),
@@ -164,10 +164,10 @@ export function exchangePage(view) {
         patch(
             outgoing,
             isDefault
-                ? h("p", { class: "empty" }, "Every queue is reached by its name as routing key.")
-                : bindingsTable(view, { caption: "Bindings from here", side: "destination", bindings: from, weights }),
+                ? h("p", { class: "empty" }, "The default exchange is implicitly bound to every queue, with the queue's name as routing key.")
+                : bindingsTable(view, { caption: "Outgoing bindings", side: "destination", bindings: from, weights }),
         );
-        patch(incoming, bindingsTable(view, { caption: "Bindings to here", side: "source", bindings: to }));
+        patch(incoming, bindingsTable(view, { caption: "Incoming bindings", side: "source", bindings: to }));
     });
 }
 
@@ -180,7 +180,7 @@ function deleteForm(view, vhost, name) {
         submit: async () => {
             const sure = await confirmByName({
                 title: "Delete this exchange?",
-                text: "Its bindings go with it, and publishing to it fails.",
+                text: "Its bindings will be deleted too, and publishing to it will fail.",
                 name,
                 button: "Delete the exchange",
             });
@@ -189,7 +189,7 @@ function deleteForm(view, vhost, name) {
                     await view.send("DELETE", ["exchanges", vhost, name], {
                         query: unused.input.checked ? { "if-unused": true } : {},
                     });
-                    notice(`Exchange ${name} is deleted.`);
+                    notice(`Exchange ${name} deleted.`);
                     location.hash = href("exchanges");
                 });
             }

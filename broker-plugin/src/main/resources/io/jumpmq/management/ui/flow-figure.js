@@ -89,7 +89,7 @@ export function flowFigure(preview, tones, room) {
             height: height + 8,
             viewBox: `0 -4 ${width} ${height + 8}`,
             role: "img",
-            "aria-label": `${percent(preview.moved)} of the keys move; the table tells from where to where`,
+            "aria-label": `${percent(preview.moved)} of the keys move; the table lists each source and destination`,
         },
         bands,
         bars(left, 0, BAR + GAP, "start"),

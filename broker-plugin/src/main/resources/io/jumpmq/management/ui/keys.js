@@ -1,35 +1,35 @@
 // What the keys of policies and the arguments of queues mean.
 
 export const LIMITS = {
-    "message-ttl": ["number", "How long messages stay, in milliseconds."],
-    expires: ["number", "Deletes a queue that nobody has used for so many milliseconds."],
-    "max-length": ["number", "The most messages that wait."],
-    "max-length-bytes": ["number", "The most bytes of messages that wait."],
-    "delivery-limit": ["number", "Of quorum queues: how often a message is tried again."],
+    "message-ttl": ["number", "How long a message may stay in the queue, in milliseconds."],
+    expires: ["number", "Deletes the queue after it has been unused for this many milliseconds."],
+    "max-length": ["number", "The maximum number of ready messages."],
+    "max-length-bytes": ["number", "The maximum total size of ready messages, in bytes."],
+    "delivery-limit": ["number", "Quorum queues only: the maximum number of redeliveries of a message."],
     overflow: ["text", "What a full queue does: drop-head, reject-publish or reject-publish-dlx."],
 };
 
 const CONSUMERS = {
-    "consumer-timeout": ["number", "How long a consumer may take to acknowledge a message, in milliseconds; 0: for ever."],
+    "consumer-timeout": ["number", "How long a consumer may take to acknowledge a message, in milliseconds; 0 disables the timeout."],
 };
 
 const DEAD_LETTERS = {
-    "dead-letter-exchange": ["text", "The exchange that gets what expires, is rejected, or finds no room."],
-    "dead-letter-routing-key": ["text", "The key that it gets there; otherwise its own."],
-    "dead-letter-strategy": ["text", "Of quorum queues: at-most-once, or at-least-once, which keeps it until it is safe."],
+    "dead-letter-exchange": ["text", "The exchange that receives expired, rejected and overflowing messages."],
+    "dead-letter-routing-key": ["text", "The routing key for dead-lettered messages. Default: the message's own."],
+    "dead-letter-strategy": ["text", "Quorum queues only: at-most-once, or at-least-once, which keeps a message until its target confirms it."],
 };
 
 export const POLICY = {
     ...LIMITS,
     ...DEAD_LETTERS,
     ...CONSUMERS,
-    "alternate-exchange": ["text", "Of exchanges: the exchange that gets what finds no queue."],
+    "alternate-exchange": ["text", "Exchanges only: the exchange that receives unroutable messages."],
 };
 
 /** Arguments of queues are named like keys of policies, and there are some more. */
 export const QUEUE_ARGUMENTS = {
     ...Object.fromEntries(Object.entries({ ...LIMITS, ...DEAD_LETTERS, ...CONSUMERS }).map(([name, told]) => [`x-${name}`, told])),
     "x-queue-type": ["text", "classic or quorum."],
-    "x-single-active-consumer": ["boolean", "Only one consumer at a time gets messages."],
-    "x-max-priority": ["number", "Messages have priorities from 0 to this, at most 255."],
+    "x-single-active-consumer": ["boolean", "Delivers to only one consumer at a time."],
+    "x-max-priority": ["number", "The highest message priority, at most 255."],
 };

@@ -108,7 +108,7 @@ class View {
                 throw error;
             }
             if (error.status === 401 && error.error === "not_authorized") {
-                logout("Your login is no longer accepted.");
+                logout("Your credentials are no longer valid. Please log in again.");
                 return;
             }
             patch(this.problem, h("p", { class: "banner problem", role: "alert" }, error.message));
@@ -246,7 +246,7 @@ element("login")
         } catch (error) {
             forget();
             const refused = error.status === 401 && error.error === "not_authorized";
-            element("login-problem").textContent = refused ? "Wrong user or password." : error.message;
+            element("login-problem").textContent = refused ? "Wrong username or password." : error.message;
             password.select();
         }
     });
@@ -266,7 +266,7 @@ addEventListener("unhandledrejection", event => {
     if (event.reason?.name === "AbortError") {
         event.preventDefault();
     } else {
-        notice(`A defect of this page: ${event.reason?.message ?? event.reason}`, "problem");
+        notice(`Internal error in the management UI: ${event.reason?.message ?? event.reason}`, "problem");
     }
 });
 

@@ -51,8 +51,8 @@ function told(cell) {
 const COLUMNS = [
     { title: "Messages in memory", cell: told(node => usage(node.mem_used, node.mem_limit, bytes, node.mem_alarm)) },
     { title: "Disk free", numeric: true, cell: told(node => bytes(node.disk_free)) },
-    { title: "Files", minor: true, cell: told(node => usage(node.fd_used, node.fd_total, count)) },
-    { title: "Up for", numeric: true, minor: true, cell: told(node => duration(node.uptime)) },
+    { title: "Open files", minor: true, cell: told(node => usage(node.fd_used, node.fd_total, count)) },
+    { title: "Uptime", numeric: true, minor: true, cell: told(node => duration(node.uptime)) },
 ];
 
 /** Of interest as soon as there are several. */
@@ -64,7 +64,7 @@ const CLUSTER_COLUMNS = [
 /** All nodes, for those who may see them. */
 export async function nodesTable(view) {
     if (!view.has("administrator", "monitoring")) {
-        return h("p", { class: "empty" }, "Nodes are shown to users with the tag “monitoring”.");
+        return h("p", { class: "empty" }, "Viewing nodes requires the “monitoring” tag.");
     }
     const rows = await view.get(["nodes"]);
     const down = rows.filter(node => !node.running).map(node => node.name);
@@ -80,15 +80,15 @@ export async function nodesTable(view) {
 export function nodesPage(view) {
     const list = h("div");
     view.title("Nodes");
-    view.add(card("All", list));
+    view.add(card("All nodes", list));
     view.live(async () => patch(list, await nodesTable(view)));
 }
 
 const MEMORY_COLUMNS = [
-    { title: "What", cell: row => row.what },
+    { title: "Category", cell: row => row.what },
     { title: "Bytes", numeric: true, cell: row => bytes(row.bytes) },
     { title: "Limit", numeric: true, cell: row => bytes(row.limit) },
-    { title: "Counts for the alarm", minor: true, cell: row => (row.counted ? "yes" : "no") },
+    { title: "Counts toward alarm", minor: true, cell: row => (row.counted ? "yes" : "no") },
 ];
 
 function lag(of) {
@@ -105,10 +105,10 @@ const LINK_COLUMNS = [
 function memoryRows(memory) {
     return [
         { what: "Messages in queues", bytes: memory.messages, limit: memory.counted_limit, counted: true },
-        { what: "Messages that connections hold", bytes: memory.connections, limit: memory.connections_limit, counted: true },
+        { what: "Messages buffered by connections", bytes: memory.connections, limit: memory.connections_limit, counted: true },
         { what: "Java heap in use, messages included", bytes: memory.heap_used, limit: memory.total.limit },
-        { what: "Java heap taken from the system", bytes: memory.total.allocated, limit: memory.total.limit },
-        { what: "The whole process (resident)", bytes: memory.total.rss },
+        { what: "Java heap allocated", bytes: memory.total.allocated, limit: memory.total.limit },
+        { what: "Process resident memory (RSS)", bytes: memory.total.rss },
     ];
 }
 
@@ -135,13 +135,13 @@ export function nodePage(view) {
             what,
             facts([
                 ["State", state(node)],
-                ["Up for", duration(node.uptime)],
+                ["Uptime", duration(node.uptime)],
                 ["Version", node.applications?.[0]?.version ?? "–"],
                 ["Role", node.cluster.role],
                 ["Applied log index", count(node.cluster.applied_index)],
                 ["Incarnation", String(node.cluster.incarnation ?? "–")],
                 ["Digest of all rings", h("code", null, node.rings.digest)],
-                ["Process", node.os_pid],
+                ["OS process ID", node.os_pid],
                 ["Processors", count(node.processors)],
                 ["Threads", count(node.proc_used)],
                 ["Plugins", node.enabled_plugins.join(", ")],
@@ -151,21 +151,21 @@ export function nodePage(view) {
         );
         patch(
             memory,
-            facts([["Messages, of the watermark", usage(node.mem_used, node.mem_limit, bytes, node.mem_alarm)]]),
-            table({ caption: "Memory by kind", columns: MEMORY_COLUMNS, rows: memoryRows(kinds.memory) }),
+            facts([["Message memory / high watermark", usage(node.mem_used, node.mem_limit, bytes, node.mem_alarm)]]),
+            table({ caption: "Memory by category", columns: MEMORY_COLUMNS, rows: memoryRows(kinds.memory) }),
         );
-        drawLines(memoryPlot, { title: "Memory of messages", format: bytes, series: [line(node, "mem_used", "Messages", 0)] });
+        drawLines(memoryPlot, { title: "Message memory", format: bytes, series: [line(node, "mem_used", "Messages", 0)] });
         const store = node.store;
         patch(
             disk,
             facts([
                 ["Free", bytes(node.disk_free)],
-                ["Publishers wait below", bytes(node.disk_free_limit)],
-                ["Directory", node.db_dir === "" ? "none: nothing is kept" : h("code", null, node.db_dir)],
-                store && ["Message files", `${count(store.segments)}, ${bytes(store.disk_bytes)}`],
-                store && ["Of use in them", bytes(store.live_bytes)],
-                store && ["Waits for a flush", bytes(store.unflushed_bytes)],
-                store && ["A flush takes", `${(node.io_sync_avg_time ?? 0).toFixed(1)} ms`],
+                ["Free space limit", bytes(node.disk_free_limit)],
+                ["Data directory", node.db_dir === "" ? "none (in memory only)" : h("code", null, node.db_dir)],
+                store && ["Segment files", `${count(store.segments)}, ${bytes(store.disk_bytes)}`],
+                store && ["Live data", bytes(store.live_bytes)],
+                store && ["Unflushed data", bytes(store.unflushed_bytes)],
+                store && ["Average flush time", `${(node.io_sync_avg_time ?? 0).toFixed(1)} ms`],
                 store && ["Paged out", counted(store.messages_paged_out, "message")],
                 store?.damaged_messages > 0 && ["Damaged", badge(counted(store.damaged_messages, "message"), "bad")],
             ]),
@@ -187,10 +187,10 @@ function settingsCard(view, name) {
     const columns = [
         { title: "Key", cell: setting => h("code", null, setting.key) },
         { title: "Value", cell: setting => (setting.value === "" ? "–" : h("code", null, setting.value)) },
-        { title: "From", minor: true, cell: setting => (setting.is_set ? badge("set", "change") : "default") },
+        { title: "Source", minor: true, cell: setting => (setting.is_set ? badge("set", "change") : "default") },
     ];
     let all = [];
-    const onlySet = checkbox("Only what is set", { onchange: () => draw() });
+    const onlySet = checkbox("Hide defaults", { onchange: () => draw() });
     onlySet.input.checked = true;
     const filter = textInput({ type: "search", oninput: () => draw() });
     const draw = () =>
@@ -203,12 +203,12 @@ function settingsCard(view, name) {
                     setting => setting.key.includes(filter.value.trim()) && (setting.is_set || !onlySet.input.checked),
                 ),
                 key: setting => setting.key,
-                empty: all.length === 0 ? "This node is part of an application, which sets it." : "None.",
+                empty: all.length === 0 ? "This node is embedded in an application, which configures it." : "None.",
             }),
         );
     return {
         element: card(
-            "Settings in effect",
+            "Effective settings",
             h("div", { class: "filter", role: "search" }, field("Filter by key", filter), onlySet.element),
             list,
         ),
@@ -223,14 +223,14 @@ function settingsCard(view, name) {
 }
 
 function logCard(view, name) {
-    const text = h("pre", { class: "log", tabindex: 0, "aria-label": "The last lines of the log" });
+    const text = h("pre", { class: "log", tabindex: 0, "aria-label": "Recent log lines" });
     return {
-        element: card("Log", h("p", { class: "muted" }, "The last lines, the newest at the end."), text),
+        element: card("Log", h("p", { class: "muted" }, "Recent log lines, newest last."), text),
         update: async () => {
             const { lines } = await view.get(["nodes", name, "log"]);
             // Whoever has scrolled up reads.
             const follows = text.scrollTop + text.clientHeight >= text.scrollHeight - 8;
-            patch(text, lines.length === 0 ? "Nothing yet." : lines.join("\n"));
+            patch(text, lines.length === 0 ? "No log lines yet." : lines.join("\n"));
             if (follows) {
                 text.scrollTop = text.scrollHeight;
             }

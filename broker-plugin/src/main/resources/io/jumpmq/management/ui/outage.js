@@ -58,7 +58,7 @@ export function clusterBanner(cluster) {
         outageBanner(
             "cluster",
             `${subject} unreachable.`,
-            `${their} queues are down; lists and totals leave out ${their.toLowerCase()} clients and messages.`,
+            `${their} queues are down; lists and totals exclude ${their.toLowerCase()} clients and messages.`,
             !cluster.quorum && " There is no quorum: declarations and other changes are refused.",
         )
     );
@@ -68,7 +68,7 @@ export function clusterBanner(cluster) {
 export function incomplete(unanswered) {
     return (
         unanswered.length > 0 &&
-        h("p", { class: "verdict" }, badge("incomplete", "change"), ` No answer from ${unanswered.join(", ")}: the counts cover the other nodes only.`)
+        h("p", { class: "verdict" }, badge("incomplete", "change"), ` No response from ${unanswered.join(", ")}: the counts cover the other nodes only.`)
     );
 }
 

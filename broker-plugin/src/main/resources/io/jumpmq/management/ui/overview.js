@@ -20,7 +20,7 @@ const RATES = [
 const DEPTHS = [
     ["messages_ready", "Ready", 0],
     ["messages_unacknowledged", "Unacknowledged", 1],
-    ["messages", "All", 2],
+    ["messages", "Total", 2],
 ];
 
 const LISTENER_COLUMNS = [

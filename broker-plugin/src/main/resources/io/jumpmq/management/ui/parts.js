@@ -206,7 +206,7 @@ export async function confirmByName({ title, text, name, button }) {
     const wanted = name.replace(/[\r\n]/g, "");
     const input = textInput({ oninput: () => (go.disabled = input.value !== wanted) });
     const go = h("button", { class: "danger", disabled: true, value: "go" }, button);
-    const asked = [h("p", null, text), h("p", null, "To go on, type ", h("code", { class: "name" }, wanted)), field("Name", input)];
+    const asked = [h("p", null, text), h("p", null, "To confirm, type ", h("code", { class: "name" }, wanted)), field("Name", input)];
     return (await ask(title, asked, go)) && input.value === wanted;
 }
 

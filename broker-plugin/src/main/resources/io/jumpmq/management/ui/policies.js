@@ -34,14 +34,14 @@ function section(view, resource, title, addition, known, appliesTo, mayChange) {
     const remove = async policy => {
         const sure = await confirmByName({
             title: "Delete this policy?",
-            text: "What it limited is limited no longer.",
+            text: "It will no longer apply to the queues and exchanges that it matches.",
             name: policy.name,
             button: "Delete the policy",
         });
         if (sure) {
             await attempt(async () => {
                 await view.send("DELETE", [resource, policy.vhost, policy.name]);
-                notice(`Policy ${policy.name} is deleted.`);
+                notice(`Policy ${policy.name} deleted.`);
                 await view.refresh();
             });
         }
@@ -64,7 +64,7 @@ function section(view, resource, title, addition, known, appliesTo, mayChange) {
         { title: "Priority", numeric: true, minor: true, cell: p => count(p.priority) },
         { title: "Definition", cell: p => jsonText(p.definition) },
         mayChange && {
-            title: "Change",
+            title: "Actions",
             cell: p =>
                 h(
                     "div",
@@ -91,10 +91,10 @@ function policyForm(view, resource, known, appliesTo) {
         button: "Save",
         fields: [
             field("Virtual host", vhost),
-            field("Name", name, "That of a policy there is: this one takes its place."),
-            field("Pattern", pattern, "A regular expression for names."),
+            field("Name", name, "An existing policy with this name is replaced."),
+            field("Pattern", pattern, "A regular expression that matches queue or exchange names."),
             field("Applies to", applyTo),
-            field("Priority", priority, "The highest that fits applies."),
+            field("Priority", priority, "If several policies match, the highest priority wins."),
             definition.element,
         ],
         submit: async () => {
@@ -106,7 +106,7 @@ function policyForm(view, resource, known, appliesTo) {
                     definition: definition.value(),
                 },
             });
-            notice(`Policy ${name.value} is saved.`);
+            notice(`Policy ${name.value} saved.`);
             await view.refresh();
         },
     });

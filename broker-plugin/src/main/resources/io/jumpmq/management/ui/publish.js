@@ -40,7 +40,7 @@ export function publishForm(view, vhost, exchange, routingKey = "") {
             headers.element,
             properties.element,
             field("Payload", payload),
-            field("Payload is", encoding),
+            field("Payload encoding", encoding),
         ],
         submit: async () => {
             const { routed } = await view.send("POST", ["exchanges", vhost, exchange, "publish"], {
@@ -51,7 +51,7 @@ export function publishForm(view, vhost, exchange, routingKey = "") {
                     properties: { ...properties.value(), delivery_mode: Number(mode.value), headers: headers.value() },
                 },
             });
-            notice(routed ? "Published and routed." : "Published, but no queue took it.", routed ? "done" : "problem");
+            notice(routed ? "Published and routed." : "Published, but not routed to any queue.", routed ? "done" : "problem");
             await view.refresh();
         },
     });

@@ -24,7 +24,7 @@ const RATES = [
 const DEPTHS = [
     ["messages_ready", "Ready", 0],
     ["messages_unacknowledged", "Unacknowledged", 1],
-    ["messages", "All", 2],
+    ["messages", "Total", 2],
 ];
 
 function features(queue) {
@@ -89,8 +89,8 @@ const COLUMNS = [
     counts("Out", q => q.message_stats?.deliver_get_details?.rate, rate, { sort: "message_stats.deliver_get_details.rate" }),
     counts("Acked", q => q.message_stats?.ack_details?.rate, rate, { sort: "message_stats.ack_details.rate", extra: true }),
     counts("Redelivered", q => q.message_stats?.redeliver_details?.rate, rate, { extra: true }),
-    counts("All", q => q.messages, count, { sort: "messages", extra: true }),
-    counts("Bodies", q => q.message_bytes, bytes, { sort: "message_bytes", extra: true }),
+    counts("Total", q => q.messages, count, { sort: "messages", extra: true }),
+    counts("Message bytes", q => q.message_bytes, bytes, { sort: "message_bytes", extra: true }),
     counts("In memory", q => q.messages_ram, count, { sort: "messages_ram", extra: true }),
     { title: "Policy", sort: "policy", extra: true, cell: q => q.policy ?? "–" },
     { title: "Operator policy", sort: "operator_policy", extra: true, cell: q => q.operator_policy ?? "–" },
@@ -108,7 +108,7 @@ function declareForm(view) {
     const name = textInput({ required: true });
     const durable = checkbox("Durable", {});
     durable.input.checked = true;
-    const autoDelete = checkbox("Delete when the last consumer goes", {});
+    const autoDelete = checkbox("Auto-delete when the last consumer unsubscribes", {});
     const args = argumentsEditor("Arguments", QUEUE_ARGUMENTS);
     return form({
         button: "Declare",
@@ -117,7 +117,7 @@ function declareForm(view) {
             await view.send("PUT", ["queues", vhost.value, name.value], {
                 body: { durable: durable.input.checked, auto_delete: autoDelete.input.checked, arguments: args.value() },
             });
-            notice(`Queue ${name.value} is declared.`);
+            notice(`Queue ${name.value} declared.`);
             await view.refresh();
         },
     });
@@ -202,9 +202,9 @@ export function queuePage(view) {
 
 function getForm(view, vhost, name) {
     const mode = choice([
-        ["ack_requeue_true", "put them back (marked redelivered)"],
-        ["ack_requeue_false", "take them off the queue"],
-        ["reject_requeue_false", "reject them (dead letters)"],
+        ["ack_requeue_true", "requeue (marked redelivered)"],
+        ["ack_requeue_false", "acknowledge (remove from the queue)"],
+        ["reject_requeue_false", "reject (dead-letter or drop)"],
     ]);
     const amount = textInput({ type: "number", min: 1, max: 1000, value: "1", required: true });
     const encoding = choice([
@@ -215,7 +215,7 @@ function getForm(view, vhost, name) {
     return [
         form({
             button: "Get",
-            fields: [field("Afterwards", mode), field("Messages", amount), field("Payload as", encoding)],
+            fields: [field("Ack mode", mode), field("Messages", amount), field("Payload encoding", encoding)],
             submit: async () => {
                 const messages = await view.send("POST", ["queues", vhost, name, "get"], {
                     body: { count: Number(amount.value), ackmode: mode.value, encoding: encoding.value, truncate: 50_000 },
@@ -259,14 +259,14 @@ function moveForm(view, vhost, name) {
         },
     });
     const key = textInput({});
-    const amount = textInput({ type: "number", min: 1, placeholder: "all that are ready" });
+    const amount = textInput({ type: "number", min: 1, placeholder: "all ready messages" });
     return form({
         button: "Move",
         fields: [
             known,
-            field("To exchange", exchange, "amq.default with a queue's name as routing key: straight to that queue."),
-            field("With routing key", key, "Empty: each message keeps its own."),
-            field("Messages", amount, "The oldest first, in their order; one that no queue takes stays, and those behind it."),
+            field("To exchange", exchange, "To move straight to a queue, use amq.default with the queue's name as routing key."),
+            field("With routing key", key, "Leave empty to keep each message's routing key."),
+            field("Messages", amount, "Moved in order, oldest first. The move stops at the first message that no queue accepts."),
         ],
         submit: async () => {
             const { messages_ready: ready } = await view.get(["queues", vhost, name]);
@@ -284,8 +284,8 @@ function moveForm(view, vhost, name) {
                 }));
                 moved += last;
             }
-            const told = `${count(moved)} ${moved === 1 ? "message is" : "messages are"} moved to ${exchange.value}`;
-            notice(stopped === null ? `${told}.` : `${told}; the next one stays: ${stopped}.`, stopped === null ? "done" : "problem");
+            const told = `${count(moved)} ${moved === 1 ? "message" : "messages"} moved to ${exchange.value}`;
+            notice(stopped === null ? `${told}.` : `${told}; stopped at the next one: ${stopped}.`, stopped === null ? "done" : "problem");
             await view.refresh();
         },
     });
@@ -295,18 +295,18 @@ function purgeForm(view, vhost, name) {
     return form({
         button: "Purge…",
         kind: "danger",
-        fields: [h("p", null, "Purging takes away all messages that are ready.")],
+        fields: [h("p", null, "Purging deletes all ready messages.")],
         submit: async () => {
             const sure = await confirmByName({
                 title: "Purge this queue?",
-                text: "All messages that are ready are lost.",
+                text: "All ready messages will be deleted.",
                 name,
                 button: "Purge the queue",
             });
             if (sure) {
                 await attempt(async () => {
                     await view.send("DELETE", ["queues", vhost, name, "contents"]);
-                    notice(`Queue ${name} is purged.`);
+                    notice(`Queue ${name} purged.`);
                     await view.refresh();
                 });
             }
@@ -324,7 +324,7 @@ function deleteForm(view, vhost, name) {
         submit: async () => {
             const sure = await confirmByName({
                 title: "Delete this queue?",
-                text: "Its messages are lost. On a ring its buckets go to the other queues.",
+                text: "Its messages will be deleted. If it is on a ring, its keys will move to the other destinations.",
                 name,
                 button: "Delete the queue",
             });
@@ -336,7 +336,7 @@ function deleteForm(view, vhost, name) {
                             ...(empty.input.checked && { "if-empty": true }),
                         },
                     });
-                    notice(`Queue ${name} is deleted.`);
+                    notice(`Queue ${name} deleted.`);
                     location.hash = href("queues");
                 });
             }

@@ -8,7 +8,7 @@ import { attempt, facts, field, textInput } from "./parts.js";
 const CHOICE = {
     jump: "the jump consistent hash of Lamping and Veach",
     "jump-back": "JumpBackHash",
-    rabbitmq: "RabbitMQ's own way, jump over its random numbers",
+    rabbitmq: "RabbitMQ's variant of jump consistent hash",
 };
 const HASH = { jump: "XXH3, 64 bits", "jump-back": "XXH3, 64 bits", rabbitmq: "Erlang's phash2" };
 
@@ -80,18 +80,18 @@ export class KeyTester {
         patch(
             this.result,
             facts([
-                [`The ${this.#hashOn}`, h("code", null, found.key)],
-                ["has the hash", h("code", { class: "hash" }, found.hash)],
-                [`in ${counted(found.bucket_count, "bucket")} that is`, h("b", { class: "bucket" }, `bucket ${found.bucket}`)],
-                ["which belongs to", h("b", { class: "destination" }, found.destination)],
-                ["whose state is", [stateBadge(found.state), found.node && `on ${found.node}`]],
+                [`Input (${this.#hashOn})`, h("code", null, found.key)],
+                ["Hash", h("code", { class: "hash" }, found.hash)],
+                [`Position among ${counted(found.bucket_count, "bucket")}`, h("b", { class: "bucket" }, `bucket ${found.bucket}`)],
+                ["Destination", h("b", { class: "destination" }, found.destination)],
+                ["State", [stateBadge(found.state), found.node && `on ${found.node}`]],
             ]),
             h(
                 "p",
                 { class: "muted" },
-                `Why: the hash is ${HASH[found.algorithm] ?? found.algorithm}; ` +
+                `The hash function is ${HASH[found.algorithm] ?? found.algorithm}; ` +
                     `the bucket is chosen by ${CHOICE[found.algorithm] ?? found.algorithm} among buckets 0 to ` +
-                    `${count(found.bucket_count - 1)} of epoch ${found.epoch}. The same key goes there until the ring changes.`,
+                    `${count(found.bucket_count - 1)} of epoch ${found.epoch}. The key keeps this destination until the ring changes.`,
             ),
         );
         this.#located(found.bucket);

@@ -132,7 +132,7 @@ export class ChangePlan {
             return h("p", { class: "problem", role: "alert" }, this.#problem);
         }
         if (preview === null) {
-            return h("p", { class: "muted" }, "Asking the broker…");
+            return h("p", { class: "muted" }, "Loading the preview…");
         }
         return h(
             "p",
@@ -155,8 +155,8 @@ export class ChangePlan {
         } catch (error) {
             notice(
                 error.status === 412
-                    ? "Somebody else changed this ring in the meantime, so nothing was applied. Your changes are kept, " +
-                          "and the preview starts from the ring as it is now: look at it, then apply again."
+                    ? "The ring changed after the preview, so nothing was applied. Your edits are kept, " +
+                          "and the preview now uses the current ring: review it, then apply again."
                     : error.message,
                 "problem",
             );

@@ -152,7 +152,7 @@ export class WeightEditor {
                 },
             },
             known,
-            field("Put on the ring", name),
+            field("New destination", name),
             field("Type", type),
             h("button", null, "Add"),
         );
@@ -189,7 +189,7 @@ export class WeightEditor {
         this.filterField.hidden = all.length <= 10;
         patch(
             this.tbody,
-            all.length === 0 && h("tr", { role: "row" }, h("td", { colspan: 6, role: "cell", class: "empty" }, "Nothing is on the ring: messages are unroutable.")),
+            all.length === 0 && h("tr", { role: "row" }, h("td", { colspan: 6, role: "cell", class: "empty" }, "The ring has no destinations: messages are unroutable.")),
             shown.map(d => this.#row(d, largest, heaviest)),
         );
         // Fields keep what their user types; all others follow the broker.
@@ -237,7 +237,7 @@ export class WeightEditor {
                 swatch(tone),
                 h("a", { href: link }, d.destination),
                 d.destination_type === "exchange" && badge("exchange"),
-                draft && !wrong && badge(draft.weight === 0 ? "leaves" : d.weight === 0 ? "new" : `was ${d.weight}`, "change"),
+                draft && !wrong && badge(draft.weight === 0 ? "removed" : d.weight === 0 ? "new" : `was ${d.weight}`, "change"),
                 d.state && h("small", { class: "detail" }, stateBadge(d.state), d.node),
             ),
             h(
@@ -261,7 +261,7 @@ export class WeightEditor {
                     "data-control": control,
                     oninput: change,
                 }),
-                wrong && h("small", { id: `${control}-wrong`, class: "problem" }, `A whole number from 0 to ${count(HEAVIEST)}.`),
+                wrong && h("small", { id: `${control}-wrong`, class: "problem" }, `Enter a whole number from 0 to ${count(HEAVIEST)}.`),
             ),
             h(
                 "td",

@@ -21,8 +21,8 @@ const LIST_COLUMNS = [
     { title: "Digest", minor: true, cell: ring => h("code", null, ring.digest) },
 ];
 const HISTORY_COLUMNS = [
-    { title: "When", cell: change => dateTime(change.at) },
-    { title: "By", cell: change => (change.user === "" ? "(the broker)" : change.user) },
+    { title: "Time", cell: change => dateTime(change.at) },
+    { title: "User", cell: change => (change.user === "" ? "(the broker)" : change.user) },
     { title: "Epoch", numeric: true, cell: change => String(change.epoch) },
     { title: "Keys moved", numeric: true, cell: change => percent(change.moved) },
     { title: "Buckets", numeric: true, minor: true, cell: change => count(change.bucket_count) },
@@ -30,14 +30,14 @@ const HISTORY_COLUMNS = [
 ];
 const NODE_COLUMNS = [
     { title: "Node", cell: node => h("a", { href: href("nodes", node.name) }, node.name) },
-    { title: "Epoch", numeric: true, cell: node => (node.epoch === null ? "no answer" : String(node.epoch)) },
+    { title: "Epoch", numeric: true, cell: node => (node.epoch === null ? "no response" : String(node.epoch)) },
     { title: "Digest", cell: node => (node.digest === null ? "–" : h("code", null, node.digest)) },
-    { title: "Applied", numeric: true, cell: node => (node.applied_index === null ? "–" : count(node.applied_index)) },
+    { title: "Applied index", numeric: true, cell: node => (node.applied_index === null ? "–" : count(node.applied_index)) },
 ];
 const AGREEMENT = {
     same: ["good", "Every node sends each key to the same queue. The counts on this page cover all nodes."],
-    behind: ["change", "Not all nodes have applied the last changes yet."],
-    unknown: ["change", "Not all nodes have answered."],
+    behind: ["change", "Not all nodes have applied the latest changes yet."],
+    unknown: ["change", "Some nodes did not respond."],
     different: ["bad", "Nodes that have applied the same changes have different rings: they send keys to different queues."],
 };
 const TOLD = 8;
@@ -62,7 +62,7 @@ export function ringsPage(view) {
                 columns: LIST_COLUMNS,
                 rows: rings,
                 key: ring => JSON.stringify([ring.vhost, ring.exchange]),
-                empty: "No exchange of type x-consistent-hash yet: declare one on the page of exchanges.",
+                empty: "No x-consistent-hash exchanges yet. Declare one on the Exchanges page.",
             }),
         );
     });
@@ -74,13 +74,13 @@ async function revert(view, path, change) {
         const way = [...path, "history", String(change.epoch), "revert"];
         const preview = await view.get(way);
         const sure = await confirm({
-            title: `Back to before epoch ${change.epoch}?`,
+            title: `Revert to before epoch ${change.epoch}?`,
             told: [
                 h(
                     "p",
                     { class: "moved" },
                     h("b", null, percent(preview.moved)),
-                    " of the keys move, each to where it went then; this change and all since are undone.",
+                    " of the keys move back to their previous destinations. This change and all later ones are undone.",
                 ),
                 h("p", null, told(preview.destinations.filter(d => d.weight_before !== d.weight_after))),
                 downWarning(preview),
@@ -96,9 +96,9 @@ async function revert(view, path, change) {
 }
 
 const VERDICTS = {
-    uniform: ["good", "The keys spread as evenly as chance would have it."],
-    "not uniform": ["bad", "The keys do not spread as the weights say: this is more than chance."],
-    "too few keys": ["plain", "Too few different keys were seen to judge."],
+    uniform: ["good", "The key distribution matches the weights, within random variation."],
+    "not uniform": ["bad", "The key distribution differs significantly from the weights."],
+    "too few keys": ["plain", "Too few distinct keys have been seen to test the distribution."],
 };
 
 function verdict(u) {
@@ -112,8 +112,8 @@ function verdict(u) {
             ["p-value", h("span", null, probability(u.p_value), h("small", null, ` (below ${u.alpha}: not uniform)`))],
             ["Chi-squared", u.chi_squared === null ? "–" : `${decimal(u.chi_squared)}, ${counted(u.degrees_of_freedom, "degree")} of freedom`],
             ["Cramér's V", decimal(u.cramers_v, 4)],
-            ["Largest to mean", decimal(u.max_to_mean, 3)],
-            ["Different keys", `about ${count(u.distinct_keys)}; judged: ${count(u.sampled_keys)}`],
+            ["Max-to-mean ratio", decimal(u.max_to_mean, 3)],
+            ["Distinct keys", `about ${count(u.distinct_keys)}; sampled: ${count(u.sampled_keys)}`],
             ["Messages in this epoch", `${count(u.routed)} routed, ${count(u.unroutable)} unroutable`],
         ]),
     ];
@@ -151,7 +151,7 @@ export function ringPage(view) {
             patch(
                 figure,
                 ringFigure({ ...state, tones, planned, mark }),
-                h("p", { class: "muted" }, planned ? "Outside: now. Inside: after the change." : "Point at a queue to see its buckets."),
+                h("p", { class: "muted" }, planned ? "Outer ring: current. Inner ring: after the change." : "Hover over a queue to see its buckets."),
             );
         }
     };
@@ -169,9 +169,9 @@ export function ringPage(view) {
     const hotColumns = [
         { title: "Key", cell: key => h("code", null, key.key) },
         { title: "Share of messages", numeric: true, cell: key => percent(key.share) },
-        { title: "Goes to", cell: key => key.destination ?? "(nowhere)" },
+        { title: "Destination", cell: key => key.destination ?? "(unroutable)" },
         {
-            title: "Why",
+            title: "Actions",
             cell: key => h("button", { type: "button", onclick: () => attempt(() => tester.locate(key.key)) }, "Locate"),
         },
     ];
@@ -179,7 +179,7 @@ export function ringPage(view) {
     const historyColumns = [
         ...HISTORY_COLUMNS,
         {
-            title: "Change",
+            title: "Actions",
             cell: change =>
                 h(
                     "button",
@@ -189,7 +189,7 @@ export function ringPage(view) {
         },
     ];
 
-    view.title(exchange, identity, h("a", { class: "button", href: exchangeHref(vhost, exchange) }, "Its exchange"));
+    view.title(exchange, identity, h("a", { class: "button", href: exchangeHref(vhost, exchange) }, "View exchange"));
     view.add(
         banners,
         h(
@@ -207,7 +207,7 @@ export function ringPage(view) {
         ),
         nodes,
         card("Hot keys", hot),
-        card("Changes", history),
+        card("Change history", history),
     );
     view.live(async () => {
         const [ring, views] = await Promise.all([view.get(path), view.get([...path, "nodes"])]);
@@ -238,7 +238,7 @@ export function ringPage(view) {
         );
         if (another) {
             const changes = await view.get([...path, "history"]);
-            patch(history, table({ caption: "Changes of the ring", columns: historyColumns, rows: changes, key: c => c.epoch }));
+            patch(history, table({ caption: "Change history", columns: historyColumns, rows: changes, key: c => c.epoch }));
         }
         if (another || outageChanged) {
             await tester.ringChanged(ring.hash_on);

@@ -35,7 +35,7 @@ export function usersPage(view) {
     const tags = tagChoice([]);
     view.title("Users");
     view.add(
-        card("All", list),
+        card("All users", list),
         folded(
             "Add a user",
             form({
@@ -46,7 +46,7 @@ export function usersPage(view) {
                         body: { password: password.value, tags: tags.value() },
                     });
                     password.value = "";
-                    notice(`User ${name.value} is there; it needs permissions to see a virtual host.`);
+                    notice(`User ${name.value} added. Set permissions to give it access to a virtual host.`);
                     await view.refresh();
                 },
             }),
@@ -55,7 +55,7 @@ export function usersPage(view) {
     const columns = [
         { title: "Name", cell: user => h("a", { href: href("users", user.name) }, user.name) },
         { title: "Tags", cell: user => tagsOf(user).map(tag => badge(tag)) },
-        { title: "May enter", cell: user => user.vhosts.join(", ") || badge("nowhere", "bad") },
+        { title: "Virtual hosts", cell: user => user.vhosts.join(", ") || badge("no access", "bad") },
         { title: "Password", minor: true, cell: user => (user.password_hash ? "yes" : "none") },
     ];
     view.live(async () => {
@@ -83,7 +83,7 @@ export function userPage(view) {
             form({
                 button: "Delete…",
                 kind: "danger",
-                fields: [h("p", null, "Its permissions go with it.")],
+                fields: [h("p", null, "Its permissions will be deleted too.")],
                 submit: () => remove(view, name),
             }),
         ),
@@ -93,19 +93,19 @@ export function userPage(view) {
         { title: "Configure", cell: p => h("code", null, p.configure) },
         { title: "Write", cell: p => h("code", null, p.write) },
         { title: "Read", cell: p => h("code", null, p.read) },
-        { title: "Change", cell: p => h("button", { type: "button", onclick: () => clear(p.vhost) }, "Clear…") },
+        { title: "Actions", cell: p => h("button", { type: "button", onclick: () => clear(p.vhost) }, "Clear…") },
     ];
     const clear = async vhost => {
         const sure = await confirmByName({
             title: "Clear this permission?",
-            text: `User ${name} can no longer enter virtual host ${vhost}.`,
+            text: `User ${name} will lose access to virtual host ${vhost}.`,
             name: vhost,
             button: "Clear the permission",
         });
         if (sure) {
             await attempt(async () => {
                 await view.send("DELETE", ["permissions", vhost, name]);
-                notice("The permission is cleared.");
+                notice("Permission cleared.");
                 await view.refresh();
             });
         }
@@ -115,26 +115,26 @@ export function userPage(view) {
         patch(
             what,
             h("p", null, "Tags: ", tagsOf(user).length === 0 ? "none" : tagsOf(user).map(tag => badge(tag))),
-            h("p", null, user.password_hash ? "Logs in with a password." : "Has no password: it cannot log in with one."),
+            h("p", null, user.password_hash ? "Logs in with a password." : "Has no password, so password login is disabled."),
         );
         if (!change.hasChildNodes()) {
             change.append(folded("Change tags and password", changeForm(view, user)));
         }
         const permissions = await view.get(["users", name, "permissions"]);
-        patch(list, table({ caption: "Permissions", columns, rows: permissions, key: p => p.vhost, empty: "None: it may enter nowhere." }));
+        patch(list, table({ caption: "Permissions", columns, rows: permissions, key: p => p.vhost, empty: "No permissions: this user cannot access any virtual host." }));
     });
 }
 
 async function remove(view, name) {
     const sure = await confirmByName({
         title: "Delete this user?",
-        text: "It can no longer log in.",
+        text: "This user will no longer be able to log in.",
         name,
         button: "Delete the user",
     });
     if (sure) {
         await view.send("DELETE", ["users", name]);
-        notice(`User ${name} is deleted.`);
+        notice(`User ${name} deleted.`);
         location.hash = href("users");
     }
 }
@@ -144,13 +144,13 @@ function changeForm(view, user) {
     const tags = tagChoice(tagsOf(user));
     return form({
         button: "Change",
-        fields: [field("New password", password, "Empty: it stays as it is."), tags.element],
+        fields: [field("New password", password, "Leave empty to keep the current password."), tags.element],
         submit: async () => {
             const { password_hash, hashing_algorithm } = await view.get(["users", user.name]);
             const secret = password.value === "" ? { password_hash, hashing_algorithm } : { password: password.value };
             await view.send("PUT", ["users", user.name], { body: { ...secret, tags: tags.value() } });
             password.value = "";
-            notice(`User ${user.name} is changed.`);
+            notice(`User ${user.name} updated.`);
             await view.refresh();
         },
     });
@@ -163,7 +163,7 @@ function permissionForm(view, name) {
         button: "Set",
         fields: [
             field("Virtual host", vhost),
-            field("Configure", configure, "Regular expressions; empty: nothing."),
+            field("Configure", configure, "Regular expressions. An empty one grants no access."),
             field("Write", write),
             field("Read", read),
         ],
@@ -171,7 +171,7 @@ function permissionForm(view, name) {
             await view.send("PUT", ["permissions", vhost.value, name], {
                 body: { configure: configure.value, write: write.value, read: read.value },
             });
-            notice(`User ${name} may enter ${vhost.value}.`);
+            notice(`User ${name} now has permissions in ${vhost.value}.`);
             await view.refresh();
         },
     });

@@ -15,18 +15,18 @@ export function vhostsPage(view) {
     const list = h("div");
     const mayChange = view.has("administrator");
     view.title("Virtual hosts");
-    view.add(card("All", list));
+    view.add(card("All virtual hosts", list));
     const remove = async name => {
         const sure = await confirmByName({
             title: "Delete this virtual host?",
-            text: "All its queues, messages, exchanges, rings, policies and permissions are lost.",
+            text: "All its queues, messages, exchanges, rings, policies and permissions will be deleted.",
             name,
             button: "Delete the virtual host",
         });
         if (sure) {
             await attempt(async () => {
                 await view.send("DELETE", ["vhosts", name]);
-                notice(`Virtual host ${name} is deleted.`);
+                notice(`Virtual host ${name} deleted.`);
                 await Promise.all([view.refresh(), view.vhostsChanged()]);
             });
         }
@@ -42,7 +42,7 @@ export function vhostsPage(view) {
                     fields: [field("Name", name), field("Description", description)],
                     submit: async () => {
                         await view.send("PUT", ["vhosts", name.value], { body: { description: description.value } });
-                        notice(`Virtual host ${name.value} is there.`);
+                        notice(`Virtual host ${name.value} added.`);
                         await Promise.all([view.refresh(), view.vhostsChanged()]);
                     },
                 }),
@@ -55,7 +55,7 @@ export function vhostsPage(view) {
         figures("Ready", vhost => vhost.messages_ready, count),
         figures("Unacked", vhost => vhost.messages_unacknowledged, count),
         mayChange && {
-            title: "Change",
+            title: "Actions",
             cell: vhost => h("button", { type: "button", onclick: () => remove(vhost.name) }, "Delete…"),
         },
     ].filter(Boolean);
