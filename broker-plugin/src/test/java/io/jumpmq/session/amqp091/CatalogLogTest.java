@@ -77,9 +77,9 @@ class CatalogLogTest {
 
     @ParameterizedTest
     @CsvSource({
-        "TOO_LARGE, this takes 9 bytes to record; the limit is 5",
+        "TOO_LARGE, the request takes 9 bytes to record; the limit is 5",
         "REFUSED, not now",
-        "NO_QUORUM, nothing can be changed for now: 2 of 3 nodes are missing; try again later"
+        "NO_QUORUM, cluster metadata cannot be changed now: 2 of 3 nodes are missing; try again later"
     })
     void whatIsRefusedEndsTheChannelAlone(String what, String text) {
         open();
