@@ -4,6 +4,7 @@ import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.FileDisk;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.BiFunction;
 
 /**
  * The directories of a data directory.
@@ -30,5 +31,11 @@ public record StoreDisks(Disk catalog, Disk messages, Disk consensus) {
                 new FileDisk(directory.resolve(CATALOG)),
                 new FileDisk(directory.resolve(MESSAGES)),
                 FileDisk.madeWhenNeeded(directory.resolve(CONSENSUS)));
+    }
+
+    /** Wraps each disk. The function receives the directory's name and its disk. */
+    StoreDisks map(BiFunction<String, Disk, Disk> wrap) {
+        return new StoreDisks(
+                wrap.apply(CATALOG, catalog), wrap.apply(MESSAGES, messages), wrap.apply(CONSENSUS, consensus));
     }
 }

@@ -1,5 +1,7 @@
 package io.jumpmq.store;
 
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.store.catalog.CatalogRecovery;
@@ -12,6 +14,9 @@ import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.SegmentRecovery;
 import io.jumpmq.store.raft.RaftRecovery;
 import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 
 /**
  * What the files of a store hold, catalog and messages together. Changes nothing: a start goes on from it, an inspection
@@ -39,6 +44,14 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
             messages.close();
             throw e;
         }
+    }
+
+    /** Queues whose deletion was recorded. A queue that the catalog has not declared yet is not one of them. */
+    Set<Long> deletedQueues(List<Change> current) {
+        Set<Long> deleted =
+                new HashSet<>(catalog.isAdopted() ? messages.log().index().queues() : catalog.queues());
+        deleted.removeAll(QueueSite.ids(current));
+        return deleted;
     }
 
     private static void agree(

@@ -22,13 +22,9 @@ final class WatchedDisk implements Disk {
     /** Of the files that are there, by name. A name and its key change together: guarded by this. */
     private final Map<String, FileKey> keys = new HashMap<>();
 
-    private WatchedDisk(Path directory, Disk disk) {
+    WatchedDisk(Path directory, Disk disk) {
         this.directory = directory;
         this.disk = disk;
-    }
-
-    static WatchedDisk of(Path directory, Disk disk) {
-        return new WatchedDisk(directory.toAbsolutePath(), disk);
     }
 
     /**

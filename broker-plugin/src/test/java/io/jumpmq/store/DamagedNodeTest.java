@@ -135,10 +135,10 @@ class DamagedNodeTest {
             node.settle(); // What it has acknowledged.
             assertThat(node.failures()).isEmpty();
             assertThat(node.isBroken()).as("the store has failed").isFalse();
-            everSetAside = Math.max(everSetAside, setAside());
+            everSetAside = Math.max(everSetAside, quarantine());
         }
 
-        private int setAside() {
+        private int quarantine() {
             return node.storage().messages().damaged().size();
         }
 
@@ -254,7 +254,7 @@ class DamagedNodeTest {
             }
             Set<String> lost = new HashSet<>(there);
             lost.removeAll(found);
-            assertThat(lost).as("not delivered, and not reported").hasSizeLessThanOrEqualTo(setAside());
+            assertThat(lost).as("not delivered, and not reported").hasSizeLessThanOrEqualTo(quarantine());
         }
 
         // What goes wrong.

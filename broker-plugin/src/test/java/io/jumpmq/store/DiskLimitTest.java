@@ -15,10 +15,10 @@ class DiskLimitTest {
     void aNewLimitHoldsWhenItsCallReturns(@TempDir Path data) throws IOException {
         DiskStore store = DiskStore.open(data, StoreSettings.DEFAULT, List.of(), failure -> {}, progress -> {});
         try {
-            store.limitDisk(1L << 60);
-            assertThat(store.congestion()).isEqualTo(Congestion.DISK);
-            store.limitDisk(1);
-            assertThat(store.congestion()).isEqualTo(Congestion.NONE);
+            store.messages().limitDisk(1L << 60);
+            assertThat(store.messages().congestion()).isEqualTo(Congestion.DISK);
+            store.messages().limitDisk(1);
+            assertThat(store.messages().congestion()).isEqualTo(Congestion.NONE);
         } finally {
             store.abandon();
         }

@@ -17,6 +17,7 @@ import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.DeathReason;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.queue.LogListener.Recovered;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.PublishTicket;
 import io.jumpmq.broker.queue.QueueEntry;
@@ -115,9 +116,10 @@ class DiskStoreTest {
                     settings,
                     List.of(BasicFormat.INSTANCE),
                     storeFailures::add);
-            Recovered recovered = store.recovered(1);
+            Recovered recovered = store.messages().recovered(1);
             tell(unused -> {
-                MessageQueue made = new MessageQueue("q", rules, this, store.open(1, loop, this), loop.nowMillis());
+                MessageQueue made =
+                        new MessageQueue("q", rules, this, store.messages().open(1, loop, this), loop.nowMillis());
                 made.recover(recovered);
                 queue.complete(made);
             });
@@ -220,7 +222,7 @@ class DiskStoreTest {
         Subject subject = new Subject(disk, settings(0));
         subject.publish(0, 100, 200);
         awaitConfirmed(100);
-        StoreFigures figures = subject.store.figures();
+        StoreFigures figures = subject.store.messages().figures();
         assertThat(figures.messages().written()).isEqualTo(100);
         assertThat(figures.messages().pagedOut()).isZero();
         assertThat(figures.segments()).isEqualTo(1);
@@ -243,9 +245,11 @@ class DiskStoreTest {
         subject.publish(10, 10, 100);
         await().until(() -> !storeFailures.isEmpty());
         assertThat(confirmed).hasValue(10);
-        assertThat(subject.store.congestion()).as("nothing more is taken").isEqualTo(Congestion.DISK);
-        assertThat(subject.store.figures().failed()).isTrue();
-        assertThat(subject.store.figures().unflushedBytes()).isGreaterThan(10 * 100);
+        assertThat(subject.store.messages().congestion())
+                .as("nothing more is taken")
+                .isEqualTo(Congestion.DISK);
+        assertThat(subject.store.messages().figures().failed()).isTrue();
+        assertThat(subject.store.messages().figures().unflushedBytes()).isGreaterThan(10 * 100);
         subject.publish(20, 10, 100);
         assertThat(subject.ask(MessageQueue::ready)).isEqualTo(30);
         assertThat(confirmed).hasValue(10);
@@ -259,23 +263,23 @@ class DiskStoreTest {
         Subject subject = new Subject(disk, settings(0));
         int published = 0;
         // As publishers do: no more while the store says so, nor more than the loop can have seen.
-        while (subject.store.congestion() != Congestion.DISK) {
-            if (subject.store.congestion() == Congestion.NONE && published - confirmed.get() < 10_000) {
+        while (subject.store.messages().congestion() != Congestion.DISK) {
+            if (subject.store.messages().congestion() == Congestion.NONE && published - confirmed.get() < 10_000) {
                 subject.publish(published, 100, 1000);
                 published += 100;
                 assertThat(published).as("the disk has room for far fewer").isLessThan(60_000);
             }
         }
-        assertThat(subject.store.figures().lowOnDisk()).isTrue();
+        assertThat(subject.store.messages().figures().lowOnDisk()).isTrue();
         int total = published;
         int before = confirmed.get();
         assertThat(total).as("most of the room was used").isGreaterThan(5_000);
         assertThat(before).isPositive().isLessThanOrEqualTo(total);
         List<String> first = subject.take(total - 2_000);
         assertThat(first).startsWith("0", "1", "2").hasSize(total - 2_000);
-        await().until(() -> subject.store.congestion() == Congestion.NONE);
+        await().until(() -> subject.store.messages().congestion() == Congestion.NONE);
         awaitConfirmed(total);
-        assertThat(subject.store.figures().lowOnDisk()).isFalse();
+        assertThat(subject.store.messages().figures().lowOnDisk()).isFalse();
         subject.publish(total, 1_000, 1000);
         awaitConfirmed(total + 1_000);
         assertThat(subject.take(3_000))
@@ -295,7 +299,7 @@ class DiskStoreTest {
             if (!enough) {
                 subject.publish(sent.getAndAdd(100), 100, 1000);
             }
-            return enough && subject.store.congestion() == Congestion.DISK;
+            return enough && subject.store.messages().congestion() == Congestion.DISK;
         });
         int published = sent.get();
         assertThat(published).as("the disk has room for far fewer").isLessThan(60_000);
@@ -316,7 +320,7 @@ class DiskStoreTest {
                         == 2); // The next one is ready, and too small.
         disk.room(0);
         subject.publish(0, 1, (int) SEGMENT + 1);
-        await().until(() -> subject.store.congestion() == Congestion.DISK);
+        await().until(() -> subject.store.messages().congestion() == Congestion.DISK);
         subject.ask(core -> {
             Delivery entry = Objects.requireNonNull(core.get(false, loop.nowMillis()));
             core.requeue(entry, loop.nowMillis());
@@ -364,7 +368,7 @@ class DiskStoreTest {
         assertThat(subject.ask(MessageQueue::heldBytes)).isLessThan(200_000);
         assertThat(subject.ask(MessageQueue::ready)).isEqualTo(20_000);
         List<String> all = subject.take(20_000);
-        assertThat(subject.store.figures().messages().read())
+        assertThat(subject.store.messages().figures().messages().read())
                 .as("what was not in memory was read")
                 .isGreaterThan(15_000)
                 .isLessThan(20_000);
@@ -462,8 +466,11 @@ class DiskStoreTest {
         }
         Subject subject = new Subject(disk, settings(0));
         subject.take(30);
-        await().untilAsserted(() -> assertThat(subject.store.damaged()).hasSize(3));
-        assertThat(subject.store.damaged()).extracting(DamagedMessage::offset).isEqualTo(checked);
+        await().untilAsserted(
+                        () -> assertThat(subject.store.messages().damaged()).hasSize(3));
+        assertThat(subject.store.messages().damaged())
+                .extracting(DamagedMessage::offset)
+                .isEqualTo(checked);
         subject.store.close(Map.of());
     }
 
@@ -474,23 +481,25 @@ class DiskStoreTest {
         assertThat(subject.ask(MessageQueue::ready)).isEqualTo(100);
         List<String> taken = subject.take(50);
         assertThat(taken).startsWith("0", "1", "2", "3", "4", "6").doesNotContain("5");
-        await().untilAsserted(() -> assertThat(subject.store.damaged())
+        await().untilAsserted(() -> assertThat(subject.store.messages().damaged())
                 .singleElement()
                 .satisfies(message -> assertThat(message.position()).isEqualTo(5)));
-        assertThat(subject.store.damaged(1)).isEqualTo(1);
+        assertThat(subject.store.messages().damaged(1)).isEqualTo(1);
         assertThat(subject.ask(MessageQueue::ready)).isEqualTo(49);
         subject.store.close(Map.of());
 
         Subject again = new Subject(disk, settings(0));
-        assertThat(again.store.damaged()).as("known without being read").hasSize(1);
-        assertThat(again.store.damaged().get(0).file()).isEqualTo(Segment.name(1));
+        assertThat(again.store.messages().damaged())
+                .as("known without being read")
+                .hasSize(1);
+        assertThat(again.store.messages().damaged().get(0).file()).isEqualTo(Segment.name(1));
         assertThat(again.take(49)).startsWith("51").endsWith("99");
-        assertThat(again.store.figures().damagedMessages()).isEqualTo(1);
-        assertThat(again.store.damaged(1)).isEqualTo(1);
+        assertThat(again.store.messages().figures().damagedMessages()).isEqualTo(1);
+        assertThat(again.store.messages().damaged(1)).isEqualTo(1);
         again.ask(MessageQueue::purge);
-        await().untilAsserted(
-                        () -> assertThat(again.store.damaged()).as("purged").isEmpty());
-        assertThat(again.store.damaged(1)).isZero();
+        await().untilAsserted(() ->
+                assertThat(again.store.messages().damaged()).as("purged").isEmpty());
+        assertThat(again.store.messages().damaged(1)).isZero();
         again.store.close(Map.of());
     }
 
@@ -530,8 +539,8 @@ class DiskStoreTest {
         assertThat(subject.<Boolean>ask(core -> core.awaitsLoad(loop.nowMillis())))
                 .isTrue();
         await().untilAsserted(() -> assertThat(storeFailures).containsExactly(defect));
-        assertThat(subject.store.congestion()).as("publishers wait").isEqualTo(Congestion.DISK);
-        assertThat(subject.store.figures().failed()).isTrue();
+        assertThat(subject.store.messages().congestion()).as("publishers wait").isEqualTo(Congestion.DISK);
+        assertThat(subject.store.messages().figures().failed()).isTrue();
         subject.store.close(Map.of());
     }
 }

@@ -12,8 +12,7 @@ import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.catalog.JournalRecorder;
 import io.jumpmq.store.raft.DiskRaftStore;
-import io.jumpmq.store.writer.StoreWriter;
-import io.jumpmq.store.writer.WriteResult;
+import io.jumpmq.store.writer.SteppedThreads;
 import io.microraft.persistence.RaftStoreSerializer;
 import java.io.IOException;
 import java.time.Duration;
@@ -39,6 +38,7 @@ public final class SimulatedStore implements NodeStorage {
     private final Simulation simulation;
     private final SimulatedDisk messageDisk;
     private final DiskStore store;
+    private final SteppedThreads threads;
     private final Map<String, Tasks> executors = new HashMap<>();
     private final List<Simulation.Work> workers = List.of(
             this::write,
@@ -102,16 +102,15 @@ public final class SimulatedStore implements NodeStorage {
             throws IOException {
         this.simulation = simulation;
         this.messageDisk = messageDisk;
-        store = DiskStore.open(
+        store = new DiskStore(
                 () -> {},
                 new StoreDisks(catalogDisk, messageDisk, consensusDisk),
                 SETTINGS,
                 List.of(BasicFormat.INSTANCE),
-                SEGMENT,
-                this::tasks,
-                simulation.nowMillis(),
-                () -> nanos += TICK_NANOS,
+                new DiskStore.Environment(
+                        SEGMENT, (what, failure) -> tasks(what), simulation.nowMillis(), () -> nanos += TICK_NANOS),
                 this::failed);
+        threads = new SteppedThreads(store.messages());
     }
 
     /** A node alone in the world, on these disks. */
@@ -152,7 +151,7 @@ public final class SimulatedStore implements NodeStorage {
 
     private boolean write() {
         try {
-            return store.writer.writeRound() == StoreWriter.Next.GO_ON;
+            return threads.write();
         } catch (IOException e) {
             broken = true;
             return true;
@@ -160,16 +159,12 @@ public final class SimulatedStore implements NodeStorage {
     }
 
     private boolean flush() {
-        WriteResult written = store.flusher.poll();
-        if (written == null) {
-            return false;
-        }
         try {
-            store.flusher.flushRound(written);
+            return threads.flush();
         } catch (IOException e) {
             broken = true;
+            return true;
         }
-        return true;
     }
 
     @Override
@@ -192,7 +187,7 @@ public final class SimulatedStore implements NodeStorage {
 
     @Override
     public MessageStore messages() {
-        return store;
+        return store.messages();
     }
 
     @Override
@@ -232,13 +227,10 @@ public final class SimulatedStore implements NodeStorage {
 
     @Override
     public void stop(Map<Long, Long> seen) throws IOException {
-        store.stop(seen);
-        while (!broken && store.writer.writeRound() != StoreWriter.Next.STOP) {
+        threads.stop(seen);
+        while (!broken && !threads.writeLast()) {
             workers.get(simulation.pick(workers.size())).step();
         }
-        WriteResult last = store.flusher.poll();
-        if (last != null) {
-            store.flusher.flushRound(last);
-        }
+        threads.flush();
     }
 }

@@ -108,7 +108,7 @@ final class Compaction {
             unreadable = writer.active().number;
             return false;
         }
-        return isWhole ? writer.hasRoom(scan.size()) && carry(oldest, scan) : setAside(oldest, scan.offset(), gapEnd);
+        return isWhole ? writer.hasRoom(scan.size()) && carry(oldest, scan) : quarantine(oldest, scan.offset(), gapEnd);
     }
 
     /** Copies a record if it is of a message that is there and lies here. */
@@ -139,7 +139,7 @@ final class Compaction {
         index.put(queue, position, into, offset, size, bodyBytes);
         noteCarried();
         if (persistent && scan.type() == Records.DAMAGED) {
-            SegmentSummary.damaged(into.summary, index.setAside().get(queue, position), offset, size, bodyBytes);
+            SegmentSummary.damaged(into.summary, index.quarantine().get(queue, position), offset, size, bodyBytes);
         } else if (persistent) {
             SegmentSummary.message(into.summary, queue, position, offset, size, bodyBytes, deliveries);
         }
@@ -153,13 +153,13 @@ final class Compaction {
      *
      * @return whether there was room to
      */
-    private boolean setAside(Segment segment, long from, long to) throws IOException {
+    private boolean quarantine(Segment segment, long from, long to) throws IOException {
         boolean done = true;
         for (DamagedMessage message : index.messagesIn(segment, from, to)) {
-            done &= setAside(message.queue(), message.position());
+            done &= quarantine(message.queue(), message.position());
         }
         if (done && to >= segment.end && segment.liveBytes > 0 && from > Segment.HEAD_BYTES) {
-            return setAside(segment, Segment.HEAD_BYTES, to); // Whatever it is that no record was found of.
+            return quarantine(segment, Segment.HEAD_BYTES, to); // Whatever it is that no record was found of.
         }
         return done;
     }
@@ -169,7 +169,7 @@ final class Compaction {
      *
      * @return whether that could be done; it is known to be damaged in any case
      */
-    boolean setAside(long queue, long position) throws IOException {
+    boolean quarantine(long queue, long position) throws IOException {
         QueueIndex known = index.known(queue);
         long place = known == null ? QueueIndex.NOWHERE : known.place(position);
         Segment from = segments.get(place >>> Integer.SIZE);
@@ -178,7 +178,7 @@ final class Compaction {
         }
         int body = known.bodyBytes(position);
         long offset = MessageIndex.offset(place);
-        index.setAside().add(new DamagedMessage(queue, position, from.file.name(), offset));
+        index.quarantine().add(new DamagedMessage(queue, position, from.file.name(), offset));
         byte[] raw = raw(from, offset, known.size(position));
         if (raw == null) {
             unreadable = writer.active().number; // It stays where it is: the disk may give it another time.
@@ -188,7 +188,7 @@ final class Compaction {
         if (!writer.hasRoom(size)) {
             return false;
         }
-        DamagedMessage message = index.setAside().get(queue, position);
+        DamagedMessage message = index.quarantine().get(queue, position);
         ByteBuffer out = writer.beginMessage(size);
         // Whether it was persistent, nobody knows: then it is.
         out.put(Records.DAMAGED).put(Records.PERSISTENT).putLong(queue).putLong(position);

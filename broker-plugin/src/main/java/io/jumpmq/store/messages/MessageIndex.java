@@ -25,7 +25,7 @@ public final class MessageIndex {
 
     private final SegmentTable segments;
     private final Map<Long, QueueIndex> queues = new ConcurrentHashMap<>();
-    private final Quarantine setAside = new Quarantine();
+    private final Quarantine quarantine = new Quarantine();
     private final QueueIndex.Replaced free = this::free;
     private long liveBytes;
     private boolean stoppedInOrder;
@@ -43,8 +43,8 @@ public final class MessageIndex {
     }
 
     /** Messages that cannot be read any more, and what is known of them. */
-    public Quarantine setAside() {
-        return setAside;
+    public Quarantine quarantine() {
+        return quarantine;
     }
 
     /** Bytes of records of messages that are there. Any thread; a moment old. */
@@ -169,7 +169,7 @@ public final class MessageIndex {
         }
         free(place, index.size(position));
         index.remove(position);
-        setAside.remove(queue, position);
+        quarantine.remove(queue, position);
         return true;
     }
 
@@ -193,7 +193,7 @@ public final class MessageIndex {
             });
             for (int i = 0; i < count[0]; i++) {
                 index.remove(some[i]);
-                setAside.remove(queue, some[i]);
+                quarantine.remove(queue, some[i]);
                 removed.accept(some[i]);
             }
         }
@@ -201,7 +201,7 @@ public final class MessageIndex {
 
     /** Forgets a queue with all its messages. */
     void removeQueue(long queue) {
-        setAside.remove(queue);
+        quarantine.remove(queue);
         QueueIndex index = queues.remove(queue);
         if (index != null) {
             index.visit(0, (position, place, size, body) -> {
@@ -234,7 +234,7 @@ public final class MessageIndex {
                         size,
                         body,
                         index.deliveryCount(position),
-                        setAside.contains(queue, position)));
+                        quarantine.contains(queue, position)));
                 bytes[0] += size;
                 return found.size() < maxMessages;
             });

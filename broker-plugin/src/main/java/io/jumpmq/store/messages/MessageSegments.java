@@ -46,10 +46,10 @@ public final class MessageSegments {
      * Where a message is.
      *
      * @param fate see {@link DeliveryState}
-     * @param isSetAside whether it is known that it cannot be read
+     * @param isQuarantined whether it is known that it cannot be read
      */
     public record Slot(
-            long position, Segment segment, long offset, int size, int bodyBytes, int fate, boolean isSetAside) {
+            long position, Segment segment, long offset, int size, int bodyBytes, int fate, boolean isQuarantined) {
         /** Whether it died and is kept until its dead letter is safe. */
         public boolean died() {
             return DeliveryState.reason(fate) != null;
@@ -299,9 +299,16 @@ public final class MessageSegments {
         return compaction.run();
     }
 
-    /** {@link Compaction#setAside}. */
-    public boolean setAside(long queue, long position) throws IOException {
-        return compaction.setAside(queue, position);
+    /** {@link Compaction#quarantine}. */
+    public boolean quarantine(long queue, long position) throws IOException {
+        return compaction.quarantine(queue, position);
+    }
+
+    /** Writes the summary of a sealed segment. Any thread. */
+    public void writeSummary(Segment sealed) throws IOException {
+        disk.replace(
+                SegmentSummary.name(sealed.number),
+                SegmentSummary.file(sealed.summary.take(), sealed.number, sealed.end));
     }
 
     /** Deletes a segment that {@link #compact} gave up. */

@@ -361,7 +361,7 @@ public final class SegmentRecovery {
             log.index()
                     .put(message.queue(), message.position(), segment, offset, size, bodyBytes)
                     .returned(message.position(), 0);
-            log.index().setAside().add(message);
+            log.index().quarantine().add(message);
         }
 
         @Override

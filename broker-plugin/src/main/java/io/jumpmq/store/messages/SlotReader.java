@@ -38,7 +38,7 @@ public final class SlotReader {
         Read read = new Read(new ArrayList<>(slots.size()), new ArrayList<>());
         int from = 0;
         while (from < slots.size()) {
-            if (slots.get(from).isSetAside()) {
+            if (slots.get(from).isQuarantined()) {
                 read.damaged.add(slots.get(from++));
             } else {
                 int to = together(slots, from);
@@ -57,7 +57,7 @@ public final class SlotReader {
         while (to < slots.size()) {
             Slot next = slots.get(to);
             long nextEnd = next.offset() + next.size();
-            boolean near = !next.isSetAside()
+            boolean near = !next.isQuarantined()
                     && next.segment() == first.segment()
                     && next.offset() >= end
                     && next.offset() - end <= GAP

@@ -44,7 +44,7 @@ public final class DiskRaftStore implements RaftStore {
     private static final int MARK_SIZE = Records.padded(Records.ENVELOPE + 1 + 2 * Long.BYTES);
 
     private final Disk disk;
-    private final DirectoryGuard claim;
+    private final DirectoryGuard guard;
     private final StoreFailure failure;
     private final RaftStoreSerializer serializer;
     private final long reserve;
@@ -80,7 +80,7 @@ public final class DiskRaftStore implements RaftStore {
     /** Goes on from what was found, in a new file: what was written behind its end is never met again. */
     private DiskRaftStore(
             Disk disk,
-            DirectoryGuard claim,
+            DirectoryGuard guard,
             StoreFailure failure,
             RaftStoreSerializer serializer,
             long reserve,
@@ -88,7 +88,7 @@ public final class DiskRaftStore implements RaftStore {
             Collection<SnapshotChunk> snapshot)
             throws IOException {
         this.disk = disk;
-        this.claim = claim;
+        this.guard = guard;
         this.failure = failure;
         this.serializer = serializer;
         this.reserve = reserve;
@@ -112,7 +112,7 @@ public final class DiskRaftStore implements RaftStore {
      */
     public static Opened open(
             Disk disk,
-            DirectoryGuard claim,
+            DirectoryGuard guard,
             StoreFailure failure,
             NodeId owner,
             RaftStoreSerializer serializer,
@@ -134,7 +134,7 @@ public final class DiskRaftStore implements RaftStore {
         List<SnapshotChunk> chunks = found.snapshot.stream()
                 .map(serializer.snapshotChunkSerializer()::deserialize)
                 .toList();
-        DiskRaftStore store = new DiskRaftStore(disk, claim, failure, serializer, reserve, found, chunks);
+        DiskRaftStore store = new DiskRaftStore(disk, guard, failure, serializer, reserve, found, chunks);
         return new Opened(store, Optional.ofNullable(store.restored(found, chunks)));
     }
 
@@ -341,7 +341,7 @@ public final class DiskRaftStore implements RaftStore {
         log.flush();
         flushedEnd = log.end();
         watermark.write(log.number, flushedEnd);
-        claim.check(); // What was flushed into a directory that is gone is not durable.
+        guard.check(); // What was flushed into a directory that is gone is not durable.
     }
 
     /** The last one of which all parts are there; empty: there is none. */
@@ -391,7 +391,7 @@ public final class DiskRaftStore implements RaftStore {
         new Manifest(log.number, log.number, log.end()).write(manifest);
         flushedEnd = log.end();
         toldFlushed = log.end();
-        claim.check();
+        guard.check();
         deleteAllBut(log.number, disk);
     }
 

@@ -234,7 +234,7 @@ public final class StoreInspection implements AutoCloseable {
             found.messages()
                     .log()
                     .index()
-                    .setAside()
+                    .quarantine()
                     .messages()
                     .forEach(message -> findings.add(new Finding(
                             "messages/" + message.file(),

@@ -39,7 +39,7 @@ public final class MessageLoader {
             return new Loaded(ticket, read.messages());
         }
         List<Slot> news =
-                read.damaged().stream().filter(slot -> !slot.isSetAside()).toList();
+                read.damaged().stream().filter(slot -> !slot.isQuarantined()).toList();
         if (!news.isEmpty()) {
             onDamage.accept(log, news);
         }

@@ -1,9 +1,5 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.store.catalog.CatalogJournal;
-import io.jumpmq.store.disk.DirectoryGuard;
-import io.jumpmq.store.disk.StoreFailure;
-import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegments.Commit;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,13 +20,10 @@ public final class StoreFlusher {
     /** Less than this the writing thread flushes itself. */
     private static final long LITTLE_BYTES = 64 << 10;
 
-    private final DirectoryGuard claim;
-    private final MessageSegments segments;
-    private final CatalogJournal journal;
+    private final WriterContext context;
     private final Duration every;
     private final OpenQueues queues;
     private final AtomicLong unflushedBytes;
-    private final StoreFailure failure;
     private final Runnable onEnd;
 
     private final LinkedBlockingQueue<WriteResult> written = new LinkedBlockingQueue<>();
@@ -48,22 +41,11 @@ public final class StoreFlusher {
      * @param unflushedBytes how much waits to be flushed
      * @param onEnd run when it has flushed what was written last
      */
-    public StoreFlusher(
-            DirectoryGuard claim,
-            MessageSegments segments,
-            CatalogJournal journal,
-            Duration every,
-            OpenQueues queues,
-            AtomicLong unflushedBytes,
-            StoreFailure failure,
-            Runnable onEnd) {
-        this.claim = claim;
-        this.segments = segments;
-        this.journal = journal;
+    StoreFlusher(WriterContext context, Duration every, OpenQueues queues, AtomicLong unflushedBytes, Runnable onEnd) {
+        this.context = context;
         this.every = every;
         this.queues = queues;
         this.unflushedBytes = unflushedBytes;
-        this.failure = failure;
         this.onEnd = onEnd;
     }
 
@@ -88,7 +70,7 @@ public final class StoreFlusher {
      */
     void take(WriteResult round, boolean idle) throws IOException {
         if (!every.isZero()) {
-            claim.check();
+            context.guard().check();
             tell(round);
             written.add(round);
         } else if (round.bytes() < LITTLE_BYTES && !round.last() && toFlush.get() == 0 && idle) {
@@ -102,20 +84,20 @@ public final class StoreFlusher {
     private void run() {
         boolean more = true;
         try {
-            while (more && !failure.isThere()) {
+            while (more && !context.failure().isThere()) {
                 more = flushRound(written.take());
                 if (!every.isZero()) {
                     stopping.await(every.toNanos(), TimeUnit.NANOSECONDS);
                 }
             }
-            if (!failure.isThere()) {
+            if (!context.failure().isThere()) {
                 onEnd.run();
             }
         } catch (IOException | RuntimeException | Error e) {
-            failure.fail(e);
+            context.failure().fail(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            failure.fail(e);
+            context.failure().fail(e);
         }
     }
 
@@ -140,7 +122,7 @@ public final class StoreFlusher {
 
     private void finish(List<WriteResult> batch) throws IOException {
         flush(batch);
-        claim.check(); // What was flushed into a directory that is gone is not durable.
+        context.guard().check(); // What was flushed into a directory that is gone is not durable.
         batch.forEach(this::tell);
     }
 
@@ -152,12 +134,12 @@ public final class StoreFlusher {
             catalog |= round.journal();
             last = round.commit() == null ? last : round.commit();
         }
-        if (catalog || (last != null && journal.isUnflushed())) {
-            journal.flush();
+        if (catalog || (last != null && context.journal().isUnflushed())) {
+            context.journal().flush();
         }
         if (last != null) {
             last.flush();
-            segments.flushed(last);
+            context.segments().flushed(last);
         }
     }
 

@@ -1,18 +1,9 @@
 package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.DamagedMessage;
-import io.jumpmq.store.catalog.CatalogJournal;
-import io.jumpmq.store.disk.DirectoryGuard;
-import io.jumpmq.store.disk.Disk;
-import io.jumpmq.store.disk.StoreFailure;
 import io.jumpmq.store.format.Segment;
-import io.jumpmq.store.messages.MessageSegments;
-import io.jumpmq.store.messages.SegmentFiles;
-import io.jumpmq.store.messages.SegmentSummary;
 import java.io.IOException;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,46 +15,22 @@ public final class StoreMaintenance {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
     private static final long CHECK_MILLIS = 1_000;
 
-    private final DirectoryGuard claim;
-    private final MessageSegments segments;
-    private final CatalogJournal journal;
-    private final Disk messageDisk;
-    private final SegmentFiles files;
-    private final ExecutorService reading;
+    private final WriterContext context;
     private final OpenQueues queues;
-    private final StoreFailure failure;
-    private final LongSupplier nanoTime;
 
     private volatile long diskLimitBytes;
     private volatile boolean catalogIsFull;
     private long checkedNanos;
 
-    public StoreMaintenance(
-            DirectoryGuard claim,
-            MessageSegments segments,
-            CatalogJournal journal,
-            Disk messageDisk,
-            SegmentFiles files,
-            ExecutorService reading,
-            OpenQueues queues,
-            StoreFailure failure,
-            LongSupplier nanoTime,
-            long diskLimitBytes) {
-        this.claim = claim;
-        this.segments = segments;
-        this.journal = journal;
-        this.messageDisk = messageDisk;
-        this.files = files;
-        this.reading = reading;
+    StoreMaintenance(WriterContext context, OpenQueues queues, long diskLimitBytes) {
+        this.context = context;
         this.queues = queues;
-        this.failure = failure;
-        this.nanoTime = nanoTime;
         this.diskLimitBytes = diskLimitBytes;
     }
 
     /** Whether publishers have to wait for room. Any thread. */
     public boolean isLowOnDisk() {
-        return catalogIsFull || files.isLowOnDisk(diskLimitBytes);
+        return catalogIsFull || context.files().isLowOnDisk(diskLimitBytes);
     }
 
     /** When less is free, publishers wait. Any thread. */
@@ -73,31 +40,31 @@ public final class StoreMaintenance {
 
     /** The new limit is in effect when this returns. Any thread. */
     public void limitDisk(long bytes) {
-        files.measure();
+        context.files().measure();
         diskLimitBytes = bytes;
     }
 
     void run() throws IOException {
-        Segment sealed = segments.segments().nextSealed();
+        Segment sealed = context.segments().segments().nextSealed();
         while (sealed != null) {
             Segment segment = sealed;
-            files.run(() -> messageDisk.replace(
-                    SegmentSummary.name(segment.number),
-                    SegmentSummary.file(segment.summary.take(), segment.number, segment.end)));
-            sealed = segments.segments().nextSealed();
+            context.files().run(() -> context.segments().writeSummary(segment));
+            sealed = context.segments().segments().nextSealed();
         }
-        Segment useless = segments.compact();
+        Segment useless = context.segments().compact();
         if (useless != null) {
             // After the reads that were asked for, and not before its summary is written.
-            reading.execute(() -> files.runInOrder(() -> segments.discard(useless)));
+            context.reading()
+                    .execute(() ->
+                            context.files().runInOrder(() -> context.segments().discard(useless)));
         }
         tellOfDamage();
         check();
-        files.check(CHECK_MILLIS);
+        context.files().check(CHECK_MILLIS);
     }
 
     private void tellOfDamage() {
-        for (DamagedMessage message : segments.index().setAside().news()) {
+        for (DamagedMessage message : context.segments().index().quarantine().news()) {
             LOG.error(
                     "A message cannot be read any more and is set aside: {}. What is left of it is kept until its queue is"
                             + " purged or deleted; 'jumpmq store check' tells more",
@@ -107,26 +74,26 @@ public final class StoreMaintenance {
 
     /** Looks now and then whether the files are there, and for room for the catalog. */
     private void check() {
-        long now = nanoTime.getAsLong();
+        long now = context.nanoTime().getAsLong();
         boolean due = now - checkedNanos > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS);
         if (due) {
             checkedNanos = now;
-            files.run(() -> {
+            context.files().run(() -> {
                 try {
-                    claim.checkFiles();
+                    context.guard().checkFiles();
                 } catch (IOException e) {
-                    failure.fail(e);
+                    context.failure().fail(e);
                 }
             });
         }
-        if (catalogIsFull ? due : journal.isShort()) {
+        if (catalogIsFull ? due : context.journal().isShort()) {
             extendJournal();
         }
     }
 
     private void extendJournal() {
         try {
-            journal.extend();
+            context.journal().extend();
             if (catalogIsFull) {
                 LOG.info("There is room for the catalog again");
             }

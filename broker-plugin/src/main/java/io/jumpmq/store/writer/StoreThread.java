@@ -1,5 +1,9 @@
 package io.jumpmq.store.writer;
 
+import io.jumpmq.store.disk.StoreFailure;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
 /** The threads of a store. */
 public final class StoreThread {
     private StoreThread() {}
@@ -8,5 +12,14 @@ public final class StoreThread {
         Thread thread = new Thread(task, "jumpmq-store-" + what);
         thread.setDaemon(true);
         return thread;
+    }
+
+    /** Runs one task at a time. An uncaught exception fails the store, because its caller would wait for ever. */
+    public static ExecutorService executor(String what, StoreFailure failure) {
+        return Executors.newSingleThreadExecutor(task -> {
+            Thread worker = of(task, what);
+            worker.setUncaughtExceptionHandler((died, cause) -> failure.fail(cause));
+            return worker;
+        });
     }
 }

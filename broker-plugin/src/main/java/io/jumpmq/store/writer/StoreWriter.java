@@ -1,18 +1,14 @@
 package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.loop.Coalescing;
-import io.jumpmq.store.catalog.CatalogJournal;
-import io.jumpmq.store.disk.StoreFailure;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegments.Commit;
 import io.jumpmq.store.messages.MessageSegments.Slot;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -43,15 +39,11 @@ public final class StoreWriter {
 
     private static final int MAX_LAZY_ROUNDS = 256;
 
-    private final MessageSegments segments;
-    private final CatalogJournal journal;
+    private final WriterContext context;
     private final DeferredMessages deferred;
     private final Supplier<WriteRound> rounds;
     private final StoreFlusher flusher;
-    private final StoreMaintenance upkeep;
-    private final ExecutorService reading;
-    private final StoreFailure failure;
-    private final LongSupplier nanoTime;
+    private final StoreMaintenance maintenance;
 
     private final MpscUnboundedAtomicArrayQueue<Object> mailbox = new MpscUnboundedAtomicArrayQueue<>(MAILBOX_CHUNK);
     private final Thread thread = StoreThread.of(this::run, "write");
@@ -92,25 +84,17 @@ public final class StoreWriter {
      * @param rounds makes an empty one
      * @param deferred what these could not write yet
      */
-    public StoreWriter(
-            MessageSegments segments,
-            CatalogJournal journal,
+    StoreWriter(
+            WriterContext context,
             Supplier<WriteRound> rounds,
             DeferredMessages deferred,
             StoreFlusher flusher,
-            StoreMaintenance upkeep,
-            ExecutorService reading,
-            StoreFailure failure,
-            LongSupplier nanoTime) {
-        this.segments = segments;
-        this.journal = journal;
+            StoreMaintenance maintenance) {
+        this.context = context;
         this.rounds = rounds;
         this.deferred = deferred;
         this.flusher = flusher;
-        this.upkeep = upkeep;
-        this.reading = reading;
-        this.failure = failure;
-        this.nanoTime = nanoTime;
+        this.maintenance = maintenance;
     }
 
     public void start() {
@@ -133,7 +117,7 @@ public final class StoreWriter {
     }
 
     /** Messages could not be read: they are set aside. */
-    public void setAside(QueueLog log, List<Slot> slots) {
+    public void quarantine(QueueLog log, List<Slot> slots) {
         post(new Unread(log, slots), true);
     }
 
@@ -157,7 +141,7 @@ public final class StoreWriter {
     private void run() {
         try {
             Next next = Next.GO_ON;
-            while (next != Next.STOP && !failure.isThere()) {
+            while (next != Next.STOP && !context.failure().isThere()) {
                 if (!mailbox.isEmpty()) {
                     coalesce();
                 }
@@ -167,7 +151,7 @@ public final class StoreWriter {
                 }
             }
         } catch (IOException | RuntimeException | Error e) {
-            failure.fail(e);
+            context.failure().fail(e);
         }
     }
 
@@ -184,12 +168,12 @@ public final class StoreWriter {
         long millis = !deferred.isEmpty() ? STALLED_MILLIS : isShort ? LAZY_MILLIS : IDLE_MILLIS;
         rest = isShort ? Rest.SHORT : Rest.LONG;
         synchronized (mailbox) {
-            if (mailbox.isEmpty() && !failure.isThere()) {
+            if (mailbox.isEmpty() && !context.failure().isThere()) {
                 try {
                     mailbox.wait(millis);
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
-                    failure.fail(e);
+                    context.failure().fail(e);
                 }
             }
         }
@@ -202,13 +186,13 @@ public final class StoreWriter {
         round.resumeDeferred(ROUND_BYTES);
         Object next = mailbox.poll();
         if (next == null && round.bytes() == 0) {
-            boolean isLazy = !isAllWritten && round.awaited() == 0 && deferred.isEmpty() && !upkeep.isLowOnDisk();
-            if (isLazy && nanoTime.getAsLong() - lazySince < TimeUnit.MILLISECONDS.toNanos(LAZY_MILLIS)) {
+            boolean isLazy = !isAllWritten && round.awaited() == 0 && deferred.isEmpty() && !maintenance.isLowOnDisk();
+            if (isLazy && context.nanoTime().getAsLong() - lazySince < TimeUnit.MILLISECONDS.toNanos(LAZY_MILLIS)) {
                 return Next.WAIT;
             }
             // What was flushed last is noted when there is time, so that a later start can tell damage from a torn end.
             pass(round);
-            upkeep.run();
+            maintenance.run();
             isAllWritten = true;
             return Next.WAIT;
         }
@@ -227,7 +211,7 @@ public final class StoreWriter {
             return Next.STOP;
         }
         pass(round);
-        upkeep.run();
+        maintenance.run();
         beginLazy();
         return Next.GO_ON;
     }
@@ -235,7 +219,7 @@ public final class StoreWriter {
     /** From now on there is something to be written that nobody waits for. */
     private void beginLazy() {
         isAllWritten = false;
-        lazySince = nanoTime.getAsLong();
+        lazySince = context.nanoTime().getAsLong();
     }
 
     private @Nullable Stop takeAll(WriteRound round, @Nullable Object first) throws IOException {
@@ -247,7 +231,7 @@ public final class StoreWriter {
                 round.catalogWritten(catalog.flushed);
             } else if (next instanceof Unread unread) {
                 for (Slot slot : unread.slots) {
-                    segments.setAside(unread.log.queue, slot.position());
+                    context.segments().quarantine(unread.log.queue, slot.position());
                 }
             } else if (next instanceof Stop stop) {
                 return stop;
@@ -259,18 +243,18 @@ public final class StoreWriter {
 
     private void end(WriteRound round, Stop stop) throws IOException {
         round.stop();
-        if (!segments.stop(stop.seen)) {
+        if (!context.segments().stop(stop.seen)) {
             LOG.warn("The disk is full: the next start will be as after a crash, and deliver again what was"
                     + " acknowledged last");
         }
-        journal.noteFlushed();
+        context.journal().noteFlushed();
         pass(round);
     }
 
     private void pass(WriteRound round) throws IOException {
         lazyRounds = 0;
-        Commit commit = segments.write();
-        round.loads().forEach(reading::execute);
+        Commit commit = context.segments().write();
+        round.loads().forEach(context.reading()::execute);
         if (commit != null || round.hasResult()) {
             flusher.take(round.done(commit), mailbox.isEmpty());
         }

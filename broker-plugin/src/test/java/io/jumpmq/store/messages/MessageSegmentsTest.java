@@ -595,7 +595,7 @@ public class MessageSegmentsTest {
         Objects.requireNonNull(log.write()).flush();
         log = MessageSegments.open(disk, supply(disk), SEGMENT);
         for (int position = 0; position < count - 1; position++) {
-            assertThat(log.setAside(1, position)).isTrue();
+            assertThat(log.quarantine(1, position)).isTrue();
         }
         Objects.requireNonNull(log.write()).flush();
         log = MessageSegments.open(disk, supply(disk), SEGMENT);

@@ -191,7 +191,7 @@ class StoreDamageTest {
                             .put(stored.position(), new String(stored.message().body(), UTF_8));
                 }
                 for (MessageSegments.Slot slot : read.damaged()) {
-                    log.setAside(queue, slot.position());
+                    log.quarantine(queue, slot.position());
                     setAside.add(queue + ":" + slot.position());
                 }
             }
@@ -216,7 +216,7 @@ class StoreDamageTest {
         }
 
         Set<String> reported() {
-            return log.index().setAside().messages().stream()
+            return log.index().quarantine().messages().stream()
                     .map(message -> message.queue() + ":" + message.position())
                     .collect(Collectors.toSet());
         }

@@ -1,0 +1,49 @@
+package io.jumpmq.store.raft;
+
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.store.disk.DirectoryGuard;
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.StoreFailure;
+import io.microraft.persistence.RaftStoreSerializer;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** The directory of the Raft log. A node reads it at every start, but opens it for writing only as a cluster member. */
+public final class RaftDirectory {
+    private final Disk disk;
+    private final RaftRecovery.Found found;
+    private final DirectoryGuard guard;
+    private final StoreFailure failure;
+    private volatile @Nullable DiskRaftStore store;
+
+    public RaftDirectory(Disk disk, RaftRecovery.Found found, DirectoryGuard guard, StoreFailure failure) {
+        this.disk = disk;
+        this.found = found;
+        this.guard = guard;
+        this.failure = failure;
+    }
+
+    /**
+     * Opens the log, at most once.
+     *
+     * @param reserve bytes kept free after the last record, so that a vote can be written on a full disk
+     */
+    public DiskRaftStore.Opened open(NodeId owner, RaftStoreSerializer serializer, long reserve) throws IOException {
+        DiskRaftStore.Opened opened = DiskRaftStore.open(disk, guard, failure, owner, serializer, reserve, found);
+        store = opened.store();
+        return opened;
+    }
+
+    /** Whether entries of this many bytes can be appended; always true outside a cluster. */
+    public boolean hasRoom(long bytes) {
+        DiskRaftStore opened = store;
+        return opened == null || opened.hasRoom(bytes);
+    }
+
+    public void close() throws IOException {
+        DiskRaftStore opened = store;
+        if (opened != null) {
+            opened.close();
+        }
+    }
+}

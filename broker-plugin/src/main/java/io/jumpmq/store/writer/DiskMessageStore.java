@@ -1,0 +1,194 @@
+package io.jumpmq.store.writer;
+
+import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.broker.MessageStore;
+import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.queue.LogListener.Recovered;
+import io.jumpmq.broker.queue.MessageLog;
+import io.jumpmq.metrics.DiskCounters;
+import io.jumpmq.metrics.StoreCounters;
+import io.jumpmq.metrics.StoreFigures;
+import io.jumpmq.store.messages.MessageSegments;
+import io.jumpmq.store.messages.MessageSegments.Slot;
+import io.jumpmq.store.messages.SlotReader;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The messages of a node on disk. Loops hand over their operations in batches, and four threads work on them: {@link
+ * StoreWriter} owns the segments and writes; under load {@link StoreFlusher} flushes all that was written with one call
+ * and then notifies the queues; a reader runs {@link MessageLoader}; and {@link SegmentFiles} prepares the next file. They
+ * wait for each other only when the disk is full.
+ */
+public final class DiskMessageStore implements MessageStore {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
+
+    /** How long a shutdown waits for reads in flight. */
+    private static final long READS_MILLIS = 500;
+
+    /** The part of the store's settings that applies to writing and loading messages. */
+    public record Options(
+            Duration flushEvery, long diskFreeLimitBytes, long maxUnflushedBytes, boolean stopsAtDamage) {}
+
+    private final WriterContext context;
+    private final MessageSegments segments;
+    private final long maxUnflushedBytes;
+    private final SlotReader reader;
+    private final DiskCounters diskCounters;
+    private final StoreCounters counters = new StoreCounters();
+    private final OpenQueues queues = new OpenQueues();
+    private final AtomicLong unflushedBytes = new AtomicLong();
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final Map<Loop, WriteBatcher> batchers = new ConcurrentHashMap<>();
+    private final StoreMaintenance maintenance;
+    final StoreFlusher flusher;
+    final StoreWriter writer;
+
+    public DiskMessageStore(WriterContext context, Options options, SlotReader reader, DiskCounters diskCounters) {
+        this.context = context;
+        this.segments = context.segments();
+        this.maxUnflushedBytes = options.maxUnflushedBytes;
+        this.reader = reader;
+        this.diskCounters = diskCounters;
+        this.maintenance = new StoreMaintenance(context, queues, options.diskFreeLimitBytes);
+        this.flusher = new StoreFlusher(context, options.flushEvery, queues, unflushedBytes, stopped::countDown);
+        DeferredMessages deferred = new DeferredMessages();
+        MessageLoader loader = new MessageLoader(reader, options.stopsAtDamage, counters, this::quarantine);
+        Supplier<WriteRound> rounds = () -> new WriteRound(segments, deferred, queues, loader, counters);
+        this.writer = new StoreWriter(context, rounds, deferred, flusher, maintenance);
+    }
+
+    private void quarantine(QueueLog log, List<Slot> slots) {
+        writer.quarantine(log, slots);
+    }
+
+    /** Logs the messages that were quarantined before this start. */
+    public void logQuarantined() {
+        for (DamagedMessage message : segments.index().quarantine().news()) {
+            LOG.warn(
+                    "An unreadable message is still quarantined: {}. Purge the queue to discard it",
+                    queues.describe(message));
+        }
+    }
+
+    public void startThreads() {
+        writer.start();
+        flusher.start();
+    }
+
+    /** Ids of all queues that have messages or may still get some. A deleted queue counts until its deletion is flushed. */
+    public Set<Long> queues() {
+        Set<Long> ids = queues.ids();
+        ids.addAll(segments.index().queues());
+        return ids;
+    }
+
+    /** Runs an action once all that the catalog's journal holds now is flushed. */
+    public void whenFlushed(Runnable action) {
+        writer.whenFlushed(action);
+    }
+
+    @Override
+    public MessageLog open(long queue, Loop home, LogListener listener) {
+        queues.open(queue, listener);
+        return new QueueLog(
+                queue, listener, batchers.computeIfAbsent(home, loop -> new WriteBatcher(loop, this::handOver)));
+    }
+
+    private void handOver(WriteBatch batch) {
+        unflushedBytes.addAndGet(batch.bytes);
+        writer.take(batch);
+    }
+
+    @Override
+    public void classify(long queue) {
+        if (!writer.isAlive()) {
+            segments.index().classify(queue, reader);
+        }
+    }
+
+    @Override
+    public Recovered recovered(long queue) {
+        return writer.isAlive() ? Recovered.NOTHING : segments.index().recovered(queue);
+    }
+
+    @Override
+    public Congestion congestion() {
+        if (maintenance.isLowOnDisk() || context.failure().isThere()) {
+            return Congestion.DISK;
+        }
+        return unflushedBytes.get() > maxUnflushedBytes ? Congestion.BUSY : Congestion.NONE;
+    }
+
+    @Override
+    public StoreFigures figures() {
+        return new StoreFigures(
+                segments.segments().count(),
+                segments.segments().diskBytes(),
+                segments.index().liveBytes(),
+                unflushedBytes.get(),
+                maintenance.isLowOnDisk(),
+                segments.index().quarantine().count(),
+                context.failure().isThere(),
+                counters,
+                diskCounters);
+    }
+
+    @Override
+    public List<DamagedMessage> damaged() {
+        return segments.index().quarantine().messages();
+    }
+
+    @Override
+    public int damaged(long queue) {
+        return segments.index().quarantine().count(queue);
+    }
+
+    @Override
+    public long diskLimitBytes() {
+        return maintenance.diskLimitBytes();
+    }
+
+    @Override
+    public void limitDisk(long bytes) {
+        maintenance.limitDisk(bytes);
+    }
+
+    /** The store has failed, so {@link #shutDown} must not wait for the last flush. */
+    public void failed() {
+        stopped.countDown();
+    }
+
+    /** Asks the threads to end once all that was handed over is written. */
+    void stop(Map<Long, Long> seen) {
+        flusher.stop();
+        writer.stop(new HashMap<>(seen));
+    }
+
+    /** Ends the threads after the last flush, if they were started. The segments stay open. */
+    public void shutDown(Map<Long, Long> seen) {
+        try {
+            if (writer.isAlive()) {
+                stop(seen);
+                stopped.await();
+            }
+            context.reading().shutdown();
+            context.reading().awaitTermination(READS_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        context.files().close();
+    }
+}

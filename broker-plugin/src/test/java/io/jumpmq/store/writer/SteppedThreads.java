@@ -1,0 +1,37 @@
+package io.jumpmq.store.writer;
+
+import java.io.IOException;
+import java.util.Map;
+
+/** Runs the writer and the flusher of a store one step at a time, in place of their threads. */
+public final class SteppedThreads {
+    private final DiskMessageStore store;
+
+    public SteppedThreads(DiskMessageStore store) {
+        this.store = store;
+    }
+
+    /** Writes one round; false when there was nothing to write. */
+    public boolean write() throws IOException {
+        return store.writer.writeRound() == StoreWriter.Next.GO_ON;
+    }
+
+    /** Flushes what was written; false when there was nothing. */
+    public boolean flush() throws IOException {
+        WriteResult written = store.flusher.poll();
+        if (written != null) {
+            store.flusher.flushRound(written);
+        }
+        return written != null;
+    }
+
+    /** Begins a clean shutdown. */
+    public void stop(Map<Long, Long> seen) {
+        store.stop(seen);
+    }
+
+    /** Writes one round after {@link #stop}; true when it was the last. */
+    public boolean writeLast() throws IOException {
+        return store.writer.writeRound() == StoreWriter.Next.STOP;
+    }
+}
