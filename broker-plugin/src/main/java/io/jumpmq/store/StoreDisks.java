@@ -12,9 +12,9 @@ import java.util.function.BiFunction;
  * @param consensus empty, and not even there, as long as the node belongs to no cluster
  */
 public record StoreDisks(Disk catalog, Disk messages, Disk consensus) {
-    static final String CATALOG = "catalog";
-    static final String MESSAGES = "messages";
-    static final String CONSENSUS = "consensus";
+    public static final String CATALOG = "catalog";
+    public static final String MESSAGES = "messages";
+    public static final String CONSENSUS = "consensus";
 
     /** The one with that name. */
     public Disk of(String directory) {

@@ -5,7 +5,6 @@ import io.jumpmq.broker.catalog.ChangeCodec;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.NotWrittenException;
-import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.DualSlotFile;
 import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Records;
@@ -35,8 +34,7 @@ public final class CatalogJournal {
     /** A journal longer than this, and than twice its snapshot, is replaced by a new snapshot. */
     private static final long LONG_BYTES = 4 << 20;
 
-    private static final int FLUSHED_SIZE = Records.padded(Records.ENVELOPE + 1 + 2 * Long.BYTES);
-    private static final int ZEROS = 256 << 10;
+    private static final int FLUSHED_SIZE = Records.size(2);
 
     /** A record of a decision that has more is followed by another. */
     private static final int PART_BYTES = 1 << 20;
@@ -51,7 +49,6 @@ public final class CatalogJournal {
     /** Held while the file is flushed, or becomes another; the rest is guarded by this. Taken last. */
     private final Object flushing = new Object();
 
-    private final Records records = new Records();
     private long generation;
     private Disk.File journal;
 
@@ -75,25 +72,11 @@ public final class CatalogJournal {
         this.generation = generation;
     }
 
-    /** An open journal and what it held. */
-    public record Opened(CatalogJournal journal, CatalogRecovery.Found found) {
-        List<Change> changes() {
-            return found.plain();
-        }
-    }
-
     /**
      * Opens a journal, or begins one. Nothing can be recorded before the first {@link #snapshot}.
      *
-     * @param step how much room it has at the least, and by how much more it grows, in bytes
-     * @throws DamagedException when what had been flushed is not there
+     * @param step the least free space that it keeps, and by how much it grows, in bytes
      */
-    public static Opened open(Disk disk, long step) throws IOException {
-        CatalogRecovery.Found found = CatalogRecovery.read(disk, DamageHandler.REFUSED);
-        return new Opened(open(disk, found, step), found);
-    }
-
-    /** As above, when it is known what is there. */
     public static CatalogJournal open(Disk disk, CatalogRecovery.Found found, long step) throws IOException {
         if (found.isNew() || found.isAdopted()) {
             Watermark.NOTHING.create(disk);
@@ -180,9 +163,7 @@ public final class CatalogJournal {
 
     /** Takes back the last decision, which could not be applied. */
     synchronized void retract() throws IOException {
-        ByteBuffer record = ByteBuffer.allocate(Records.padded(Records.ENVELOPE + 1));
-        record.position(Records.ENVELOPE).put(Records.RETRACTED);
-        write(sealed(record, generation, end));
+        write(Records.payload(Records.RETRACTED));
         allocated = Math.max(allocated, end);
     }
 
@@ -194,23 +175,12 @@ public final class CatalogJournal {
             byte[] bytes = ChangeCodec.encode(change);
             part.writeInt(bytes.length).writeBytes(bytes);
             if (part.readableBytes() > PART_BYTES) {
-                payloads.add(ByteBufUtil.getBytes(part));
+                payloads.add(Records.payload(Records.DECIDING, ByteBufUtil.getBytes(part)));
                 part.clear();
             }
         }
-        payloads.add(ByteBufUtil.getBytes(part));
-        int size = payloads.stream()
-                .mapToInt(payload -> Records.padded(Records.ENVELOPE + 1 + payload.length))
-                .sum();
-        ByteBuffer out = ByteBuffer.allocate(size);
-        for (int i = 0; i < payloads.size(); i++) {
-            int start = out.position();
-            out.position(start + Records.ENVELOPE)
-                    .put(i < payloads.size() - 1 ? Records.DECIDING : Records.DECIDED)
-                    .put(payloads.get(i));
-            records.seal(out, start, generation, offset + start);
-        }
-        return out.flip();
+        payloads.add(Records.payload(Records.DECIDED, ByteBufUtil.getBytes(part)));
+        return Records.encode(payloads, generation, offset);
     }
 
     /** Whether the room will not do for long. */
@@ -247,31 +217,18 @@ public final class CatalogJournal {
                             + " bytes are needed, and " + usable + " are left",
                     null);
         }
-        while (allocated < wanted) {
-            ByteBuffer zeros = ByteBuffer.allocate((int) Math.min(wanted - allocated, ZEROS));
-            int size = zeros.limit();
-            journal.write(zeros, allocated);
-            allocated += size;
-        }
+        journal.zero(allocated, wanted);
+        allocated = Math.max(allocated, wanted);
     }
 
-    private void write(ByteBuffer record) throws IOException {
-        long from = end;
-        long to = from + record.limit();
-        journal.write(record, from);
+    private void write(byte[] payload) throws IOException {
+        write(Records.encode(List.of(payload), generation, end));
+    }
+
+    private void write(ByteBuffer records) throws IOException {
+        long to = end + records.limit();
+        journal.write(records, end);
         end = to;
-    }
-
-    private ByteBuffer record(Change change, long number, long offset) {
-        byte[] payload = ChangeCodec.encode(change);
-        ByteBuffer record = ByteBuffer.allocate(Records.padded(Records.ENVELOPE + 1 + payload.length));
-        record.position(Records.ENVELOPE).put(Records.CHANGE).put(payload);
-        return sealed(record, number, offset);
-    }
-
-    private ByteBuffer sealed(ByteBuffer record, long number, long offset) {
-        records.seal(record, 0, number, offset);
-        return record.flip();
     }
 
     /** Makes what was written durable, and notes it. Any thread. */
@@ -298,22 +255,12 @@ public final class CatalogJournal {
 
     private void writeFlushed() throws IOException {
         toldFlushed = flushedEnd;
-        ByteBuffer record = ByteBuffer.allocate(FLUSHED_SIZE);
-        record.position(Records.ENVELOPE)
-                .put(Records.FLUSHED)
-                .putLong(generation)
-                .putLong(toldFlushed);
-        write(sealed(record, generation, end));
+        write(Records.payload(Records.FLUSHED, generation, toldFlushed));
     }
 
     /** Whether a snapshot would be shorter by much. */
     synchronized boolean isLong() {
         return end > LONG_BYTES && end > 2 * snapshotBytes;
-    }
-
-    /** Begins a new generation with the whole catalog. */
-    public void snapshot(List<Change> catalog) throws IOException {
-        snapshot(catalog, Set.of());
     }
 
     /**
@@ -324,7 +271,10 @@ public final class CatalogJournal {
      */
     public synchronized void snapshot(List<Change> catalog, Set<Long> deletedQueues) throws IOException {
         long next = generation + 1;
-        ByteBuffer snapshot = snapshot(catalog, deletedQueues, next);
+        List<byte[]> payloads = new ArrayList<>();
+        catalog.forEach(change -> payloads.add(Records.payload(Records.CHANGE, ChangeCodec.encode(change))));
+        deletedQueues.forEach(queue -> payloads.add(Records.payload(Records.QUEUE_DELETED, queue)));
+        ByteBuffer snapshot = Segment.content(next, payloads);
         int size = snapshot.limit();
         long length = 2L * Segment.HEAD_BYTES + step + size + Math.max(2 * step, journal == null ? 0 : left());
         Disk.File begun = disk.create(journalName(next), length, Segment.head(next));
@@ -353,25 +303,6 @@ public final class CatalogJournal {
                 disk.delete(name);
             }
         }
-    }
-
-    private ByteBuffer snapshot(List<Change> catalog, Set<Long> deletedQueues, long number) {
-        List<ByteBuffer> written = new ArrayList<>();
-        int size = Segment.HEAD_BYTES;
-        for (Change change : catalog) {
-            ByteBuffer record = record(change, number, size);
-            written.add(record);
-            size += record.limit();
-        }
-        for (long queue : deletedQueues) {
-            ByteBuffer record = ByteBuffer.allocate(Records.padded(Records.ENVELOPE + 1 + Long.BYTES));
-            record.position(Records.ENVELOPE).put(Records.QUEUE_DELETED).putLong(queue);
-            written.add(sealed(record, number, size));
-            size += record.limit();
-        }
-        ByteBuffer snapshot = ByteBuffer.allocate(size).put(Segment.head(number));
-        written.forEach(snapshot::put);
-        return snapshot.flip();
     }
 
     public void close() throws IOException {

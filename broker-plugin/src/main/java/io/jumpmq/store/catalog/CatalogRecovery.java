@@ -96,11 +96,11 @@ public final class CatalogRecovery {
         if (!names.contains(Manifest.NAME)) {
             return withoutManifest(newest);
         }
-        Manifest manifest = manifest();
+        Manifest manifest = damage.attempt(() -> Manifest.read(disk));
         if (manifest == null) {
             return found(newest, false, 0, Watermark.NOTHING);
         }
-        Watermark flushed = flushed();
+        Watermark flushed = Objects.requireNonNullElse(damage.attempt(() -> Watermark.read(disk)), Watermark.NOTHING);
         if (flushed.number() > manifest.last()) {
             damage.found(
                     Manifest.NAME,
@@ -124,18 +124,6 @@ public final class CatalogRecovery {
         return found(snapshot, true, 0, Watermark.NOTHING);
     }
 
-    private @Nullable Manifest manifest() throws IOException {
-        Manifest[] read = new Manifest[1];
-        damage.unless(() -> read[0] = Manifest.read(disk));
-        return read[0];
-    }
-
-    private Watermark flushed() throws IOException {
-        Watermark[] read = {Watermark.NOTHING};
-        damage.unless(() -> read[0] = Watermark.read(disk));
-        return Objects.requireNonNull(read[0]);
-    }
-
     private Found found(long generation, boolean isAdopted, long snapshotBytes, Watermark flushed) throws IOException {
         if (generation > 0) {
             String snapshot = CatalogJournal.snapshotName(generation);
@@ -150,13 +138,12 @@ public final class CatalogRecovery {
 
     /** As it is noted; as the catalog tells it, when the note is lost and there was no other node. */
     private @Nullable Incarnation incarnation() throws IOException {
-        Incarnation[] noted = new Incarnation[1];
+        Incarnation its = null;
         if (names.contains(IncarnationFile.NAME)) {
-            damage.unless(() -> noted[0] = IncarnationFile.read(disk));
+            its = damage.attempt(() -> IncarnationFile.read(disk));
         } else if (!started.isEmpty()) {
             damage.found(IncarnationFile.NAME, 0, "the file is missing; it named the node " + started());
         }
-        Incarnation its = noted[0];
         if (its == null) {
             return started.size() == 1 ? started.values().iterator().next() : null;
         }
@@ -187,7 +174,7 @@ public final class CatalogRecovery {
             return;
         }
         try (Disk.File file = disk.open(name)) {
-            damage.unless(() -> Segment.checkHead(file, generation));
+            damage.attempt(() -> Segment.checkHead(file, generation));
             if (isWhole && end > 0 && file.size() != end) {
                 damage.found(
                         name,

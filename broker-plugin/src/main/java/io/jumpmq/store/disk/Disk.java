@@ -9,6 +9,9 @@ public interface Disk {
     /** Suffix of a damaged file that is kept beside its replacement. */
     String DAMAGED_SUFFIX = ".damaged";
 
+    /** How many zeros are written with one call. */
+    int ZERO_BYTES = 256 << 10;
+
     /** The names of the files there are. */
     List<String> list() throws IOException;
 
@@ -20,6 +23,15 @@ public interface Disk {
 
     /** Opens a file that is there. */
     File open(String name) throws IOException;
+
+    /** The whole content of a file. */
+    default ByteBuffer read(String name) throws IOException {
+        try (File file = open(name)) {
+            ByteBuffer content = ByteBuffer.allocate((int) file.size());
+            file.read(content, 0);
+            return content.flip();
+        }
+    }
 
     /** Deletes a file if it is there. */
     void delete(String name) throws IOException;
@@ -41,6 +53,13 @@ public interface Disk {
 
         /** Writes all of the buffer. */
         void write(ByteBuffer from, long at) throws IOException;
+
+        /** Fills a range with zeros, so that the disk allocates it. */
+        default void zero(long from, long to) throws IOException {
+            for (long at = from; at < to; at += ZERO_BYTES) {
+                write(ByteBuffer.allocate((int) Math.min(to - at, ZERO_BYTES)), at);
+            }
+        }
 
         /** Returns when everything written so far is durable. */
         void flush() throws IOException;

@@ -16,10 +16,9 @@ import org.jspecify.annotations.Nullable;
 /** A directory of the file system. What goes wrong is told with the file's name. */
 public final class FileDisk implements Disk {
     private static final String UNFINISHED = ".tmp";
-    private static final int ZEROS = 256 << 10;
 
     /** A disk does one thing after the other: a confirm waits behind so much of a new file, and not behind all of it. */
-    private static final int ZEROS_PER_FLUSH = 4 * ZEROS;
+    private static final int ZEROS_PER_FLUSH = 4 * ZERO_BYTES;
 
     private final Path directory;
 
@@ -73,7 +72,7 @@ public final class FileDisk implements Disk {
         put(name, channel -> {
             // Blocks that are really there, so that flushing what is written to them changes no more than their
             // contents.
-            ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZEROS, size));
+            ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZERO_BYTES, size));
             for (long at = 0; at < size; at += zeros.limit()) {
                 zeros.clear().limit((int) Math.min(zeros.capacity(), size - at));
                 writeFully(channel, zeros, at);

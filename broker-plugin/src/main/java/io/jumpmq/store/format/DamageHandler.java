@@ -1,6 +1,7 @@
 package io.jumpmq.store.format;
 
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Told of what is not as it was written, and why a start cannot go on. A start throws at the first; who inspects a store
@@ -25,19 +26,18 @@ public interface DamageHandler {
         return (file, offset, what) -> found(directory + "/" + file, offset, what);
     }
 
-    /** A step of reading. */
-    interface Step {
-        void run() throws IOException;
+    /** A read that may find damage. */
+    interface Read<T> {
+        T run() throws IOException;
     }
 
-    /** Takes a step; whether nothing was wrong with it. */
-    default boolean unless(Step step) throws IOException {
+    /** The result of a read; null when it found damage, which is reported here. */
+    default <T> @Nullable T attempt(Read<T> read) throws IOException {
         try {
-            step.run();
-            return true;
+            return read.run();
         } catch (DamagedException e) {
             found(e.file(), e.offset(), e.what());
-            return false;
+            return null;
         }
     }
 }

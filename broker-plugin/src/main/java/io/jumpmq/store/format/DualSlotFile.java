@@ -4,7 +4,6 @@ import io.jumpmq.store.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +74,7 @@ public final class DualSlotFile {
         in.flip();
         long magic = in.getLong();
         long[] numbers = {in.getLong(), in.getLong(), in.getLong()};
-        return magic == MAGIC && checksum(in) == in.getInt() ? numbers : null;
+        return magic == MAGIC && Records.checksum(in) == in.getInt() ? numbers : null;
     }
 
     /** Writes a note; {@link #flush} makes it durable. */
@@ -97,12 +96,6 @@ public final class DualSlotFile {
         for (int i = 0; i < NUMBERS; i++) {
             out.putLong(i < numbers.length ? numbers[i] : 0);
         }
-        return out.putInt(checksum(out));
-    }
-
-    private static int checksum(ByteBuffer to) {
-        CRC32C crc = new CRC32C();
-        crc.update(to.duplicate().flip());
-        return (int) crc.getValue();
+        return out.putInt(Records.checksum(out));
     }
 }

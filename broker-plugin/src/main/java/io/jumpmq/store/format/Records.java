@@ -144,7 +144,12 @@ public final class Records {
                 .put(message.body());
     }
 
-    /** The payload of a record of the consensus log. */
+    /** A payload of a type and numbers. */
+    public static byte[] payload(byte type, long... numbers) {
+        return payload(type, new byte[0], numbers);
+    }
+
+    /** A payload of a type, numbers and then further bytes. */
     public static byte[] payload(byte type, byte[] rest, long... numbers) {
         ByteBuffer payload = ByteBuffer.allocate(1 + numbers.length * Long.BYTES + rest.length);
         payload.put(type);
@@ -152,6 +157,26 @@ public final class Records {
             payload.putLong(number);
         }
         return payload.put(rest).array();
+    }
+
+    /** Consecutive records with these payloads, to be written at an offset of the file with this number. */
+    public static ByteBuffer encode(List<byte[]> payloads, long number, long offset) {
+        int size = payloads.stream()
+                .mapToInt(payload -> padded(ENVELOPE + payload.length))
+                .sum();
+        ByteBuffer out = ByteBuffer.allocate(size);
+        Records records = new Records();
+        for (byte[] payload : payloads) {
+            int start = out.position();
+            out.position(start + ENVELOPE).put(payload);
+            records.seal(out, start, number, offset + start);
+        }
+        return out.flip();
+    }
+
+    /** The size of a record that holds a type and this many numbers. */
+    public static int size(int numbers) {
+        return padded(ENVELOPE + 1 + numbers * Long.BYTES);
     }
 
     /** Fills in the envelope of the payload between {@code start + ENVELOPE} and the buffer's position, and pads. */
@@ -162,6 +187,13 @@ public final class Records {
         while ((out.position() - start) % ALIGNMENT != 0) {
             out.put((byte) 0);
         }
+    }
+
+    /** The CRC-32C of a buffer's bytes before its position. */
+    public static int checksum(ByteBuffer written) {
+        CRC32C crc = new CRC32C();
+        crc.update(written.duplicate().flip());
+        return (int) crc.getValue();
     }
 
     private int checksum(ByteBuffer in, int from, int to, long segment, long offset) {

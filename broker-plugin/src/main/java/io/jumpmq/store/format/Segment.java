@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.ToLongFunction;
-import java.util.zip.CRC32C;
 
 /** One file of the log, its head, and what of it is still of use. */
 public final class Segment {
@@ -56,14 +55,17 @@ public final class Segment {
     public static ByteBuffer head(long number) {
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
         head.putLong(MAGIC).putInt(VERSION).putLong(number);
-        head.putInt(checksum(head));
+        head.putInt(Records.checksum(head));
         return head.position(HEAD_BYTES).flip();
     }
 
-    private static int checksum(ByteBuffer head) {
-        CRC32C crc = new CRC32C();
-        crc.update(head.duplicate().flip());
-        return (int) crc.getValue();
+    /** A whole file: the head, then records with these payloads. */
+    public static ByteBuffer content(long number, List<byte[]> payloads) {
+        ByteBuffer records = Records.encode(payloads, number, HEAD_BYTES);
+        return ByteBuffer.allocate(HEAD_BYTES + records.limit())
+                .put(head(number))
+                .put(records)
+                .flip();
     }
 
     /**
@@ -83,7 +85,7 @@ public final class Segment {
         long magic = head.getLong();
         int version = head.getInt();
         long told = head.getLong();
-        int expected = checksum(head);
+        int expected = Records.checksum(head);
         if (magic != MAGIC || head.getInt() != expected) {
             throw new DamagedException(file.name(), 0, "its head is not one of the store's");
         }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * that.
  */
 public final class MessageSegments {
-    private static final int FLUSHED_SIZE = Records.padded(Records.ENVELOPE + 1 + 2 * Long.BYTES);
+    private static final int FLUSHED_SIZE = Records.size(2);
 
     /** Where new segments come from. */
     public interface Supply {
@@ -179,7 +179,7 @@ public final class MessageSegments {
 
     /** Deletes all messages of a queue from one position to another. */
     public void deleteRange(long queue, long first, long last) throws IOException {
-        int size = Records.padded(Records.ENVELOPE + 1 + 3 * Long.BYTES);
+        int size = Records.size(3);
         if (!writer.hasRoomForNote(size)) { // Then they wait one by one, as no more than there are messages.
             index.removeRange(queue, first, last, position -> deletions.add(queue, position));
             return;
@@ -245,13 +245,13 @@ public final class MessageSegments {
     private void noteStop(Map<Long, Long> seen) throws IOException {
         deletions.write(writer);
         for (Map.Entry<Long, Long> queue : seen.entrySet()) {
-            writer.beginNote(Records.padded(Records.ENVELOPE + 1 + 2 * Long.BYTES))
+            writer.beginNote(Records.size(2))
                     .put(Records.SEEN)
                     .putLong(queue.getKey())
                     .putLong(queue.getValue());
             writer.endRecord();
         }
-        writer.beginNote(Records.padded(Records.ENVELOPE + 1)).put(Records.STOPPED);
+        writer.beginNote(Records.size(0)).put(Records.STOPPED);
         writer.endRecord();
     }
 

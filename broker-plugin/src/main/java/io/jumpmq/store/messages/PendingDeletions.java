@@ -47,7 +47,7 @@ final class PendingDeletions {
                 queue.remove();
             }
         }
-        int size = Records.padded(Records.ENVELOPE + 1 + Long.BYTES);
+        int size = Records.size(1);
         while (!queues.isEmpty() && writer.hasRoomForNote(size)) {
             long deleted = queues.element();
             writer.beginNote(size).put(Records.QUEUE_DELETED).putLong(deleted);

@@ -13,6 +13,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -63,11 +64,6 @@ public final class SegmentRecovery {
         return isNew;
     }
 
-    /** Whether it is of format version 1, which had no manifest. */
-    boolean isAdopted() {
-        return isAdopted;
-    }
-
     /** Up to where messages have been flushed, and their queues before them. */
     public Watermark flushed() {
         return flushed;
@@ -88,11 +84,11 @@ public final class SegmentRecovery {
             byManifest(numbers);
         } else if (numbers.isEmpty()) {
             isNew = true;
-        } else if (Segment.areOfVersion1(disk, names, Segment::number)) {
-            isAdopted = true;
-            openAll(numbers.get(0), numbers.get(numbers.size() - 1));
         } else {
-            damage.found(Manifest.NAME, 0, "the file is missing, and those that it should name are there");
+            isAdopted = Segment.areOfVersion1(disk, names, Segment::number);
+            if (!isAdopted) {
+                damage.found(Manifest.NAME, 0, "the file is missing, and those that it should name are there");
+            }
             openAll(numbers.get(0), numbers.get(numbers.size() - 1));
         }
         findEnds();
@@ -100,10 +96,8 @@ public final class SegmentRecovery {
     }
 
     private void byManifest(List<Long> numbers) throws IOException {
-        Manifest[] read = new Manifest[1];
-        damage.unless(() -> read[0] = Manifest.read(disk));
-        damage.unless(() -> flushed = Watermark.read(disk));
-        Manifest manifest = read[0];
+        Manifest manifest = damage.attempt(() -> Manifest.read(disk));
+        flushed = Objects.requireNonNullElse(damage.attempt(() -> Watermark.read(disk)), Watermark.NOTHING);
         if (manifest == null) {
             if (!numbers.isEmpty()) {
                 openAll(numbers.get(0), numbers.get(numbers.size() - 1));
@@ -137,7 +131,7 @@ public final class SegmentRecovery {
             }
             Disk.File file = disk.open(name);
             found.add(new Segment(number, file));
-            damage.unless(() -> Segment.checkHead(file, number));
+            damage.attempt(() -> Segment.checkHead(file, number));
         }
     }
 
@@ -217,12 +211,7 @@ public final class SegmentRecovery {
         if (!names.contains(name)) {
             return false;
         }
-        ByteBuffer content;
-        try (Disk.File file = disk.open(name)) {
-            content = ByteBuffer.allocate((int) file.size());
-            file.read(content, 0);
-            content.flip();
-        }
+        ByteBuffer content = disk.read(name);
         if (!SegmentSummary.isWhole(content, segment.number, segment.end)) {
             return false;
         }

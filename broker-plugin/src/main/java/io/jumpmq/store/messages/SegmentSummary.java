@@ -10,7 +10,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.zip.CRC32C;
 
 /**
  * What a restart has to know of a sealed segment, in a small file beside it, so that it need not be read. Made anew from
@@ -97,9 +96,7 @@ public final class SegmentSummary {
     public static ByteBuffer file(byte[] steps, long number, long end) {
         ByteBuffer out = ByteBuffer.allocate(steps.length + TRAILER);
         out.put(steps).putLong(number).putLong(end);
-        CRC32C crc = new CRC32C();
-        crc.update(out.duplicate().flip());
-        return out.putInt((int) crc.getValue()).flip();
+        return out.putInt(Records.checksum(out)).flip();
     }
 
     /** Whether a file's content is whole and about this segment up to this end. */
@@ -108,9 +105,8 @@ public final class SegmentSummary {
         if (length < TRAILER) {
             return false;
         }
-        CRC32C crc = new CRC32C();
-        crc.update(in.duplicate().position(0).limit(length - Integer.BYTES));
-        return in.getInt(length - Integer.BYTES) == (int) crc.getValue()
+        return in.getInt(length - Integer.BYTES)
+                        == Records.checksum(in.duplicate().position(length - Integer.BYTES))
                 && in.getLong(length - TRAILER) == number
                 && in.getLong(length - TRAILER + Long.BYTES) == end;
     }

@@ -38,10 +38,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A call that fails ends the node.
  */
 public final class DiskRaftStore implements RaftStore {
-    private static final byte[] NOTHING = {};
 
     /** Size of a record that tells what had been flushed. */
-    private static final int MARK_SIZE = Records.padded(Records.ENVELOPE + 1 + 2 * Long.BYTES);
+    private static final int MARK_SIZE = Records.size(2);
 
     private final Disk disk;
     private final DirectoryGuard guard;
@@ -128,7 +127,6 @@ public final class DiskRaftStore implements RaftStore {
                 Records.OWNER,
                 Records.payload(
                         Records.OWNER,
-                        NOTHING,
                         owner.value().getMostSignificantBits(),
                         owner.value().getLeastSignificantBits()));
         List<SnapshotChunk> chunks = found.snapshot.stream()
@@ -275,7 +273,7 @@ public final class DiskRaftStore implements RaftStore {
         long first = Math.max(index, snapshotIndex + 1);
         run(() -> {
             entries.tailMap(first).clear();
-            append(List.of(Records.payload(Records.GIVEN_UP, NOTHING, first)));
+            append(List.of(Records.payload(Records.GIVEN_UP, first)));
         });
     }
 
@@ -319,20 +317,16 @@ public final class DiskRaftStore implements RaftStore {
         try {
             step.run();
         } catch (IOException e) {
-            throw failed(e);
+            failure.fail(e);
+            throw e;
         }
-    }
-
-    private IOException failed(IOException cause) {
-        failure.fail(cause);
-        return cause;
     }
 
     private void append(List<byte[]> payloads) throws IOException {
         List<byte[]> records = new ArrayList<>(payloads);
         if (flushedEnd > toldFlushed + MARK_SIZE) { // More than the record that told of it the last time.
             toldFlushed = flushedEnd;
-            records.add(0, Records.payload(Records.FLUSHED, NOTHING, log.number, flushedEnd));
+            records.add(0, Records.payload(Records.FLUSHED, log.number, flushedEnd));
         }
         log.append(records);
     }

@@ -12,12 +12,11 @@ import java.util.List;
  * of it, such as a vote, always finds some.
  */
 final class RaftLogFile implements AutoCloseable {
-    private static final int ZEROS = 256 << 10;
 
     final long number;
     private final Disk disk;
     private final Disk.File file;
-    private final Records records = new Records();
+
     private long end = Segment.HEAD_BYTES;
     private long allocated;
 
@@ -56,29 +55,16 @@ final class RaftLogFile implements AutoCloseable {
         if (size - allocated > disk.usableBytes()) {
             return false;
         }
-        while (allocated < size) {
-            ByteBuffer zeros = ByteBuffer.allocate((int) Math.min(size - allocated, ZEROS));
-            int length = zeros.limit();
-            file.write(zeros, allocated);
-            allocated += length;
-        }
+        file.zero(allocated, size);
+        allocated = Math.max(allocated, size);
         return true;
     }
 
     /** Writes records with one call. */
     void append(List<byte[]> payloads) throws IOException {
-        int size = 0;
-        for (byte[] payload : payloads) {
-            size += Records.padded(Records.ENVELOPE + payload.length);
-        }
-        ByteBuffer out = ByteBuffer.allocate(size);
-        for (byte[] payload : payloads) {
-            int start = out.position();
-            out.position(start + Records.ENVELOPE).put(payload);
-            records.seal(out, start, number, end + start);
-        }
-        file.write(out.flip(), end);
-        end += size;
+        ByteBuffer records = Records.encode(payloads, number, end);
+        file.write(records, end);
+        end += records.limit();
         allocated = Math.max(allocated, end);
     }
 

@@ -13,7 +13,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -97,16 +96,11 @@ public final class RaftRecovery {
             }
             return;
         }
-        Manifest[] manifest = new Manifest[1];
-        Watermark[] flushed = new Watermark[1];
-        boolean isWhole = damage.unless(() -> manifest[0] = Manifest.read(disk));
-        isWhole &= damage.unless(() -> flushed[0] = Watermark.read(disk));
-        if (isWhole) {
-            read(Objects.requireNonNull(manifest[0]), Objects.requireNonNull(flushed[0]));
+        Manifest manifest = damage.attempt(() -> Manifest.read(disk));
+        Watermark flushed = damage.attempt(() -> Watermark.read(disk));
+        if (manifest == null || flushed == null) {
+            return;
         }
-    }
-
-    private void read(Manifest manifest, Watermark flushed) throws IOException {
         found.generation = manifest.last();
         if (found.isNew()) {
             return;
@@ -117,7 +111,7 @@ public final class RaftRecovery {
             return;
         }
         try (Disk.File file = disk.open(name)) {
-            damage.unless(() -> Segment.checkHead(file, found.generation));
+            damage.attempt(() -> Segment.checkHead(file, found.generation));
             read(file, Math.max(manifest.snapshotBytes(), flushed.endIn(found.generation)));
         }
     }

@@ -37,13 +37,13 @@ public final class StoreInspection implements AutoCloseable {
 
     private final Closeable lock;
     private final StoreDisks disks;
-    private final Disk catalog;
+
     private final Disk messages;
 
     private StoreInspection(Closeable lock, StoreDisks disks) {
         this.lock = lock;
         this.disks = disks;
-        this.catalog = disks.catalog();
+
         this.messages = disks.messages();
     }
 
@@ -125,11 +125,8 @@ public final class StoreInspection implements AutoCloseable {
 
     /** Reads everything and tells of each record. */
     public Report dump(Reader reader) throws IOException {
-        Look look = new Look(reader);
-        try {
+        try (Look look = new Look(reader)) {
             return look.report();
-        } finally {
-            look.close();
         }
     }
 
@@ -139,8 +136,7 @@ public final class StoreInspection implements AutoCloseable {
      * @return what was given up
      */
     public List<Finding> repair() throws IOException {
-        Look look = new Look((file, offset, size, type, what) -> {});
-        try {
+        try (Look look = new Look((file, offset, size, type, what) -> {})) {
             List<Finding> findings = new ArrayList<>(look.report().findings());
             if (!findings.isEmpty()) {
                 StoreRepair repair = new StoreRepair(disks, look.found);
@@ -153,8 +149,6 @@ public final class StoreInspection implements AutoCloseable {
                 findings.addAll(isAgreedOn ? repair.catalog() : repair.catalogAlone());
             }
             return findings;
-        } finally {
-            look.close();
         }
     }
 
@@ -164,12 +158,13 @@ public final class StoreInspection implements AutoCloseable {
     }
 
     /** One reading of everything. */
-    private final class Look {
+    private final class Look implements AutoCloseable {
         private final Reader reader;
         private final List<Finding> findings = new ArrayList<>();
         private final Map<Long, String> names = new HashMap<>();
         private final List<Finding> refused = new ArrayList<>();
         final StoreRecovery found;
+        private final MessageSegments log;
         private int files;
         private long bytes;
         private long records;
@@ -181,6 +176,7 @@ public final class StoreInspection implements AutoCloseable {
                     NoSupply.INSTANCE,
                     0,
                     (file, offset, what) -> refused.add(new Finding(file, offset, what, Effect.REFUSED)));
+            this.log = found.messages().log();
             found.catalog().changes().forEach(recorded -> {
                 if (recorded.change() instanceof Change.QueueDeclared queue) {
                     names.put(queue.id(), named(queue.vhost(), queue.name()));
@@ -209,47 +205,35 @@ public final class StoreInspection implements AutoCloseable {
             for (Finding finding : refused) {
                 nameLost(finding);
             }
-            for (String name : catalog.list().stream().sorted().toList()) {
+            for (String name : disks.catalog().list().stream().sorted().toList()) {
                 if (CatalogJournal.number(name) > 0) {
-                    walk(catalog, "catalog/" + name, name, CatalogJournal.number(name), Long.MAX_VALUE, null);
+                    walk(StoreDisks.CATALOG, name, CatalogJournal.number(name), Long.MAX_VALUE, null);
                 }
             }
-            if (!found.consensus().isNew()) {
-                String name = Segment.name(found.consensus().generation);
-                if (disks.consensus().list().contains(name)) {
-                    walk(
-                            disks.consensus(),
-                            "consensus/" + name,
-                            name,
-                            found.consensus().generation,
-                            Long.MAX_VALUE,
-                            null);
-                }
+            long generation = found.consensus().generation;
+            if (!found.consensus().isNew() && disks.consensus().list().contains(Segment.name(generation))) {
+                walk(StoreDisks.CONSENSUS, Segment.name(generation), generation, Long.MAX_VALUE, null);
             }
-            for (Segment segment : found.messages().log().segments().all()) {
-                String name = segment.file.name();
+            for (Segment segment : log.segments().all()) {
                 boolean wasRead = found.messages().wasRead(segment);
-                walk(messages, "messages/" + name, name, segment.number, segment.end, wasRead ? null : segment);
+                walk(StoreDisks.MESSAGES, segment.file.name(), segment.number, segment.end, wasRead ? null : segment);
             }
-            found.messages()
-                    .log()
-                    .index()
-                    .quarantine()
-                    .messages()
-                    .forEach(message -> findings.add(new Finding(
-                            "messages/" + message.file(),
-                            message.offset(),
-                            "message " + message.position() + " of " + queue(message.queue())
-                                    + " could not be read and was set aside",
-                            Effect.SET_ASIDE)));
+            for (DamagedMessage message : log.index().quarantine().messages()) {
+                String what = describe(message.queue(), message.position()) + " cannot be read and is quarantined";
+                findings.add(new Finding("messages/" + message.file(), message.offset(), what, Effect.SET_ASIDE));
+            }
             Map<Long, Long> live = new TreeMap<>();
-            for (long queue : found.messages().log().index().queues()) {
-                QueueIndex index = found.messages().log().index().known(queue);
+            for (long queue : log.index().queues()) {
+                QueueIndex index = log.index().known(queue);
                 if (index != null && index.count() > 0) {
                     live.put(queue, (long) index.count());
                 }
             }
             return new Report(List.copyOf(findings), files, bytes, records, live, Map.copyOf(names));
+        }
+
+        private String describe(long queue, long position) {
+            return "message " + position + " of " + queue(queue);
         }
 
         private String queue(long id) {
@@ -261,9 +245,10 @@ public final class StoreInspection implements AutoCloseable {
          *
          * @param summed the segment whose records a start does not read; null: it does, and has found what is wrong
          */
-        private void walk(Disk disk, String path, String name, long number, long end, @Nullable Segment summed)
+        private void walk(String directory, String name, long number, long end, @Nullable Segment summed)
                 throws IOException {
-            try (Disk.File file = disk.open(name)) {
+            String path = directory + "/" + name;
+            try (Disk.File file = disks.of(directory).open(name)) {
                 files++;
                 bytes += file.size();
                 SegmentScan scan = new SegmentScan(file, number, Segment.HEAD_BYTES, Math.min(file.size(), end));
@@ -298,34 +283,23 @@ public final class StoreInspection implements AutoCloseable {
             long number = finding.file().startsWith("messages/")
                     ? Segment.number(finding.file().substring("messages/".length()))
                     : -1;
-            boolean isThere =
-                    found.messages().log().segments().all().stream().anyMatch(segment -> segment.number == number);
+            boolean isThere = log.segments().all().stream().anyMatch(segment -> segment.number == number);
             if (number < 0 || isThere || !messages.list().contains(SegmentSummary.name(number))) {
                 return;
             }
-            try (Disk.File file = messages.open(SegmentSummary.name(number))) {
-                ByteBuffer content = ByteBuffer.allocate((int) file.size());
-                file.read(content, 0);
-                for (SegmentSummary.Message message : SegmentSummary.messages(content.flip(), number)) {
-                    findings.add(new Finding(
-                            finding.file(),
-                            message.offset(),
-                            "message " + message.position() + " of " + queue(message.queue())
-                                    + " was there, unless it was acknowledged later",
-                            Effect.REFUSED));
-                }
+            for (SegmentSummary.Message message :
+                    SegmentSummary.messages(messages.read(SegmentSummary.name(number)), number)) {
+                String what = describe(message.queue(), message.position()) + " is lost, unless it was acknowledged";
+                findings.add(new Finding(finding.file(), message.offset(), what, Effect.REFUSED));
             }
         }
 
         /** A part of a segment that is no record, and that a start would not look at. */
         private void findDamage(String path, Segment segment, long from, long to) {
-            List<DamagedMessage> lost = found.messages().log().index().messagesIn(segment, from, to);
+            List<DamagedMessage> lost = log.index().messagesIn(segment, from, to);
             for (DamagedMessage message : lost) {
-                findings.add(new Finding(
-                        path,
-                        message.offset(),
-                        "message " + message.position() + " of " + queue(message.queue()) + " cannot be read",
-                        Effect.SET_ASIDE));
+                String what = describe(message.queue(), message.position()) + " cannot be read";
+                findings.add(new Finding(path, message.offset(), what, Effect.SET_ASIDE));
             }
             if (lost.isEmpty()) {
                 findings.add(new Finding(
@@ -357,7 +331,8 @@ public final class StoreInspection implements AutoCloseable {
             }
         }
 
-        void close() throws IOException {
+        @Override
+        public void close() throws IOException {
             found.messages().close();
         }
     }

@@ -42,7 +42,6 @@ final class StoreRepair {
     private final Disk catalogDisk;
     private final Disk messageDisk;
     private final StoreRecovery found;
-    private final Records records = new Records();
 
     StoreRepair(StoreDisks disks, StoreRecovery found) {
         this.disks = disks;
@@ -71,7 +70,8 @@ final class StoreRepair {
         boolean moved = false;
         for (long number : all.stream().sorted().toList()) {
             Segment segment = segments.get(number);
-            ByteBuffer start = start(number, last, end);
+            boolean follows = number == last + 1;
+            byte[] start = Records.payload(Records.START, follows ? last : 0, follows ? end : 0);
             if (segment == null || damaged.contains(segment.file.name())) {
                 end = rewrite(number, segment, start);
                 moved = true;
@@ -88,38 +88,21 @@ final class StoreRepair {
         new Manifest(all.isEmpty() ? 1 : last - all.size() + 1, last, 0).create(messageDisk);
     }
 
-    private static ByteBuffer start(long number, long before, long end) {
-        return ByteBuffer.allocate(1 + 2 * Long.BYTES)
-                .put(Records.START)
-                .putLong(number == before + 1 ? before : 0)
-                .putLong(number == before + 1 ? end : 0)
-                .flip();
-    }
-
     /** A segment with the records that can be read, at the places where they come to lie now; its end. */
-    private long rewrite(long number, @Nullable Segment segment, ByteBuffer start) throws IOException {
-        List<ByteBuffer> payloads = new ArrayList<>();
+    private long rewrite(long number, @Nullable Segment segment, byte[] start) throws IOException {
+        List<byte[]> payloads = new ArrayList<>();
         payloads.add(start);
         if (segment != null) {
             keep(messageDisk, segment.file.name());
             salvage(segment, payloads);
         }
-        int size = Segment.HEAD_BYTES;
-        for (ByteBuffer payload : payloads) {
-            size += Records.padded(Records.ENVELOPE + payload.remaining());
-        }
-        ByteBuffer out = ByteBuffer.allocate(size).put(Segment.head(number));
-        for (ByteBuffer payload : payloads) {
-            int at = out.position();
-            out.position(at + Records.ENVELOPE).put(payload);
-            records.seal(out, at, number, at);
-        }
+        ByteBuffer content = Segment.content(number, payloads);
         messageDisk.delete(SegmentSummary.name(number));
-        messageDisk.replace(Segment.name(number), out.flip());
-        return size;
+        messageDisk.replace(Segment.name(number), content);
+        return content.limit();
     }
 
-    private static void salvage(Segment segment, List<ByteBuffer> into) throws IOException {
+    private static void salvage(Segment segment, List<byte[]> into) throws IOException {
         long size = segment.file.size();
         long to = segment.end > Segment.HEAD_BYTES ? Math.min(segment.end, size) : size;
         SegmentScan scan = new SegmentScan(segment.file, segment.number, Segment.HEAD_BYTES, to);
@@ -132,18 +115,15 @@ final class StoreRepair {
                 if (makesSense && type != Records.START && type != Records.FLUSHED && type != Records.STOPPED) {
                     byte[] payload = new byte[scan.length()];
                     scan.buffer().get(scan.payloadAt(), payload);
-                    into.add(ByteBuffer.wrap(payload));
+                    into.add(payload);
                 }
             }
         } while (scan.skip());
     }
 
     /** It tells where the one before it ends; its first record keeps its size. */
-    private void moveStart(Segment segment, ByteBuffer start) throws IOException {
-        ByteBuffer record = ByteBuffer.allocate(Records.padded(Records.ENVELOPE + start.remaining()));
-        record.position(Records.ENVELOPE).put(start);
-        records.seal(record, 0, segment.number, Segment.HEAD_BYTES);
-        segment.file.write(record.flip(), Segment.HEAD_BYTES);
+    private void moveStart(Segment segment, byte[] start) throws IOException {
+        segment.file.write(Records.encode(List.of(start), segment.number, Segment.HEAD_BYTES), Segment.HEAD_BYTES);
         segment.file.flush();
     }
 
@@ -250,7 +230,7 @@ final class StoreRepair {
             IncarnationFile.create(catalogDisk, incarnation);
         }
         CatalogJournal journal = CatalogJournal.after(catalogDisk, newest, JOURNAL_STEP);
-        journal.snapshot(replay.catalog().snapshot());
+        journal.snapshot(replay.catalog().snapshot(), Set.of());
         journal.close();
         return told;
     }
@@ -266,23 +246,15 @@ final class StoreRepair {
 
     /** Keeps a file as it is, beside what an earlier repair, or a beginning of this one, has kept of it. */
     private static void keep(Disk disk, String name) throws IOException {
-        ByteBuffer content = content(disk, name);
+        ByteBuffer content = disk.read(name);
         List<String> files = disk.list();
         String kept = name + Disk.DAMAGED_SUFFIX;
         for (int copy = 2; files.contains(kept); copy++) {
-            if (content(disk, kept).equals(content)) {
+            if (disk.read(kept).equals(content)) {
                 return;
             }
             kept = name + Disk.DAMAGED_SUFFIX + "." + copy;
         }
         disk.replace(kept, content);
-    }
-
-    private static ByteBuffer content(Disk disk, String name) throws IOException {
-        try (Disk.File file = disk.open(name)) {
-            ByteBuffer content = ByteBuffer.allocate((int) file.size());
-            file.read(content, 0);
-            return content.flip();
-        }
     }
 }

@@ -56,7 +56,7 @@ class CatalogJournalTest {
         final ConnectionId client;
 
         Subject(SimulatedDisk disk) throws IOException {
-            CatalogJournal.Opened opened = CatalogJournal.open(disk, STEP);
+            OpenedJournal opened = OpenedJournal.open(disk, STEP);
             journal = opened.journal();
             opened.changes().forEach(catalog::apply);
             Incarnation last = opened.found().incarnation();
@@ -67,7 +67,7 @@ class CatalogJournalTest {
             if (catalog.vhost(V) == null) {
                 catalog.decide(new Command.CreateVhost(V, "", Set.of())).forEach(catalog::apply);
             }
-            journal.snapshot(catalog.snapshot());
+            journal.snapshot(catalog.snapshot(), Set.of());
         }
 
         void run(Command command) throws IOException {
@@ -237,7 +237,7 @@ class CatalogJournalTest {
                     subject.journal.flush();
                 }
                 if (i == 6) {
-                    subject.journal.snapshot(subject.catalog.snapshot());
+                    subject.journal.snapshot(subject.catalog.snapshot(), Set.of());
                 }
             }
         } catch (IOException expected) {
@@ -297,7 +297,7 @@ class CatalogJournalTest {
                 .orElseThrow();
         byte[] content = disk.content(snapshot);
         disk.replace(snapshot, ByteBuffer.wrap(content, 0, content.length - 9).slice());
-        assertThatThrownBy(() -> CatalogJournal.open(disk, STEP)).isInstanceOf(DamagedException.class);
+        assertThatThrownBy(() -> OpenedJournal.open(disk, STEP)).isInstanceOf(DamagedException.class);
     }
 
     @Test
@@ -316,7 +316,7 @@ class CatalogJournalTest {
                             .id()));
             assertThat(declared).isLessThan(100_000);
         }
-        subject.journal.snapshot(subject.catalog.snapshot());
+        subject.journal.snapshot(subject.catalog.snapshot(), Set.of());
         assertThat(subject.journal.isLong()).isFalse();
         assertThat(new Subject(disk).all()).isEqualTo(subject.all());
     }

@@ -468,9 +468,9 @@ class DecisionsTest {
         assertThat(snapshot.length).isGreaterThan(Change.MAX_BYTES);
         catalog.apply(new Change.RingRestored("/", "ch", snapshot));
         SimulatedDisk disk = new SimulatedDisk();
-        CatalogJournal.open(disk, 4096).journal().snapshot(catalog.snapshot());
+        OpenedJournal.open(disk, 4096).journal().snapshot(catalog.snapshot(), Set.of());
         Catalog restarted = empty();
-        CatalogJournal.open(disk, 4096).changes().forEach(restarted::apply);
+        OpenedJournal.open(disk, 4096).changes().forEach(restarted::apply);
         assertThat(essence(restarted)).isEqualTo(essence(catalog));
     }
 

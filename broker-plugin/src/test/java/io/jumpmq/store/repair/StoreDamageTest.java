@@ -18,6 +18,7 @@ import io.jumpmq.store.StoreFiles;
 import io.jumpmq.store.StoreRecovery;
 import io.jumpmq.store.catalog.CatalogJournal;
 import io.jumpmq.store.catalog.CatalogRecovery;
+import io.jumpmq.store.catalog.OpenedJournal;
 import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.DamagedException;
 import io.jumpmq.store.format.Segment;
@@ -79,14 +80,14 @@ class StoreDamageTest {
 
         Life(long seed) throws IOException {
             random = new SplittableRandom(seed);
-            journal = CatalogJournal.open(files.catalog(), 4096).journal();
+            journal = OpenedJournal.open(files.catalog(), 4096).journal();
             changes.add(new Change.VhostCreated("/", "", Set.of()));
             changes.add(new Change.UserPut("ann", PasswordHash.of("s", new byte[4]), Set.of("administrator")));
             changes.add(new Change.PermissionSet("/", "ann", Permission.of(".*", ".*", ".*")));
             changes.add(new Change.ExchangeDeclared(
                     "/", "ch", "x-consistent-hash", true, false, false, FieldTable.EMPTY, TestIds.NODE));
             queue(1);
-            journal.snapshot(changes);
+            journal.snapshot(changes, Set.of());
             for (long queue = 2; queue <= QUEUES; queue++) {
                 int from = changes.size();
                 queue(queue);
@@ -366,8 +367,8 @@ class StoreDamageTest {
         List<Change> without = life.changes.stream()
                 .filter(change -> !change.toString().contains("q3"))
                 .toList();
-        CatalogJournal journal = CatalogJournal.open(files.catalog(), 4096).journal();
-        journal.snapshot(without);
+        CatalogJournal journal = OpenedJournal.open(files.catalog(), 4096).journal();
+        journal.snapshot(without, Set.of());
         journal.close();
         assertThatThrownBy(() -> new Outcome(files.copy()))
                 .isInstanceOf(DamagedException.class)
@@ -390,7 +391,7 @@ class StoreDamageTest {
         List<Change> without = life.changes.stream()
                 .filter(change -> !change.toString().contains("q3"))
                 .toList();
-        CatalogJournal journal = CatalogJournal.open(files.catalog(), 4096).journal();
+        CatalogJournal journal = OpenedJournal.open(files.catalog(), 4096).journal();
         journal.snapshot(without, Set.of(3L));
         journal.close();
         Outcome outcome = new Outcome(files);
