@@ -4,9 +4,12 @@ import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.MessageLog;
+import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.VolatileLog;
 import io.jumpmq.metrics.StoreFigures;
 import java.util.List;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /** Where the node keeps messages. */
 public interface MessageStore {
@@ -18,7 +21,7 @@ public interface MessageStore {
         }
 
         @Override
-        public LogListener.Recovered recovered(long queue) {
+        public LogListener.Recovered recovered(long queue, QueueSettings settings) {
             return LogListener.Recovered.NOTHING;
         }
 
@@ -62,13 +65,38 @@ public interface MessageStore {
     MessageLog open(long queue, Loop home, LogListener listener);
 
     /**
-     * Finds out the {@linkplain io.jumpmq.broker.queue.Urgency urgency} of those messages of a queue that an earlier release stored, by
-     * reading them. For quorum queues, before {@link #recovered}.
+     * What was found of a queue when the store was opened; empty once the queue has been deleted. Reads the messages whose
+     * priority the settings require and the index does not know: all of a priority queue.
      */
-    default void classify(long queue) {}
+    LogListener.Recovered recovered(long queue, QueueSettings settings);
 
-    /** What was found of a queue when the store was opened; empty once the queue has been deleted. */
-    LogListener.Recovered recovered(long queue);
+    /** The same for a queue without priorities. */
+    default LogListener.Recovered recovered(long queue) {
+        return recovered(queue, QueueSettings.plain(true, false));
+    }
+
+    /** Reads the priorities that a quorum queue requires, before {@link #recovered(long)}. */
+    default void classify(long queue) {
+        OptionalLong none = OptionalLong.empty();
+        recovered(
+                queue,
+                new QueueSettings(
+                        true,
+                        true,
+                        false,
+                        none,
+                        none,
+                        none,
+                        none,
+                        QueueSettings.Overflow.DROP_HEAD,
+                        null,
+                        null,
+                        false,
+                        0,
+                        OptionalInt.empty(),
+                        false,
+                        none));
+    }
 
     /** Whether it cannot take more for now. Any thread. */
     Congestion congestion();

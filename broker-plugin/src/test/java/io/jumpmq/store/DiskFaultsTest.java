@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Urgency;
+import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
@@ -200,7 +200,7 @@ class DiskFaultsTest {
                     Objects.requireNonNull(node.broker().catalog().vhost("/")).queues()) {
                 queues.add(queue.name());
                 for (Stored stored : new SlotReader(List.of(BasicFormat.INSTANCE))
-                        .read(log.find(queue.id(), 0, Urgency.ANY, Integer.MAX_VALUE, Integer.MAX_VALUE))
+                        .read(log.find(queue.id(), 0, Priorities.ALL, Integer.MAX_VALUE, Integer.MAX_VALUE))
                         .messages()) {
                     found.add(name(new String(stored.message().body(), UTF_8)));
                 }

@@ -116,7 +116,7 @@ class DiskStoreTest {
                     settings,
                     List.of(BasicFormat.INSTANCE),
                     storeFailures::add);
-            Recovered recovered = store.messages().recovered(1);
+            Recovered recovered = store.messages().recovered(1, rules);
             tell(unused -> {
                 MessageQueue made =
                         new MessageQueue("q", rules, this, store.messages().open(1, loop, this), loop.nowMillis());

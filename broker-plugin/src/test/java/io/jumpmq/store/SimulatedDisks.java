@@ -4,7 +4,7 @@ import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Urgency;
+import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.Simulation;
@@ -102,7 +102,7 @@ public final class SimulatedDisks {
         SimulatedDisk copy = messages.kill();
         MessageSegments log = MessageSegments.open(copy, MessageSegmentsTest.supply(copy), SimulatedStore.SEGMENT);
         return new SlotReader(List.of(BasicFormat.INSTANCE))
-                .read(log.find(queue, 0, Urgency.ANY, Integer.MAX_VALUE, Integer.MAX_VALUE))
+                .read(log.find(queue, 0, Priorities.ALL, Integer.MAX_VALUE, Integer.MAX_VALUE))
                 .messages();
     }
 }

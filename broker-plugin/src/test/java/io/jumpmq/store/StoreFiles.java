@@ -2,7 +2,7 @@ package io.jumpmq.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.queue.Urgency;
+import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.DamagedException;
@@ -100,7 +100,7 @@ public record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
         MessageSegments log = found.messages().log();
         for (long queue : found.catalog().queues()) {
             SlotReader.Read read = new SlotReader(List.of(BasicFormat.INSTANCE))
-                    .read(log.find(queue, 0, Urgency.ANY, Integer.MAX_VALUE, Integer.MAX_VALUE));
+                    .read(log.find(queue, 0, Priorities.ALL, Integer.MAX_VALUE, Integer.MAX_VALUE));
             Set<Long> damaged = new HashSet<>();
             read.damaged().forEach(slot -> damaged.add(slot.position()));
             QueueIndex index = log.index().known(queue);

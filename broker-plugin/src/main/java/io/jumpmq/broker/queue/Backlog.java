@@ -226,8 +226,10 @@ final class Backlog {
         if (urgent == normal) {
             normal.paging.recover(found, found.count(), found.bytes());
         } else {
-            normal.paging.recover(found, found.count() - found.urgentCount(), found.bytes() - found.urgentBytes());
-            urgent.paging.recover(found, found.urgentCount(), found.urgentBytes());
+            Priorities low = Urgency.NORMAL.priorities();
+            Priorities high = Urgency.HIGH.priorities();
+            normal.paging.recover(found, found.count(low), found.bytes(low));
+            urgent.paging.recover(found, found.count(high), found.bytes(high));
         }
     }
 

@@ -92,7 +92,7 @@ final class DeadLettering {
     private void send() {
         pending.send(
                 dead -> output.deadLetter(dead.entry(), dead.reason()),
-                (dead, ticket) -> log.load(dead.position(), Urgency.ANY, 1, 1, ticket));
+                (dead, ticket) -> log.load(dead.position(), Priorities.ALL, 1, 1, ticket));
     }
 
     /** A dead letter is safe, or had nowhere to go. */

@@ -50,32 +50,49 @@ public interface LogListener {
     /** One that died and is kept until its dead letter is safe. */
     record Died(long position, int bodyBytes) {}
 
+    /** The ready messages of one priority: how many, and the size of their bodies. */
+    record Group(int priority, int count, long bytes) {}
+
     /**
      * What a log has of a queue when it is opened.
      *
      * @param first position of the first entry; -1: there is none
      * @param last position of the last one
-     * @param count how many there are that did not die
-     * @param bytes size of their bodies
      * @param seen entries up to this position may have been delivered before
      * @param dead those that died
-     * @param urgentCount how many of {@code count} are {@link Urgency#HIGH}
-     * @param urgentBytes size of their bodies
+     * @param ready the others, by ascending priority. A priority is not capped at the queue's maximum, and is only as exact as
+     *     the queue's settings require; {@link MessageLog#load} selects by the same values
      */
-    record Recovered(
-            long first,
-            long last,
-            int count,
-            long bytes,
-            long seen,
-            List<Died> dead,
-            int urgentCount,
-            long urgentBytes) {
-        public static final Recovered NOTHING = new Recovered(-1, -1, 0, 0, -1, List.of());
+    record Recovered(long first, long last, long seen, List<Died> dead, List<Group> ready) {
+        public static final Recovered NOTHING = new Recovered(-1, -1, -1, List.of(), List.of());
 
-        /** None of them is urgent. */
+        /** All ready messages have priority 0. */
         public Recovered(long first, long last, int count, long bytes, long seen, List<Died> dead) {
-            this(first, last, count, bytes, seen, dead, 0, 0);
+            this(first, last, seen, dead, count == 0 ? List.of() : List.of(new Group(0, count, bytes)));
+        }
+
+        public int count() {
+            return count(Priorities.ALL);
+        }
+
+        public long bytes() {
+            return bytes(Priorities.ALL);
+        }
+
+        /** How many ready messages have one of these priorities. */
+        public int count(Priorities priorities) {
+            return ready.stream()
+                    .filter(group -> priorities.contains(group.priority))
+                    .mapToInt(Group::count)
+                    .sum();
+        }
+
+        /** The size of their bodies. */
+        public long bytes(Priorities priorities) {
+            return ready.stream()
+                    .filter(group -> priorities.contains(group.priority))
+                    .mapToLong(Group::bytes)
+                    .sum();
         }
     }
 }

@@ -39,8 +39,8 @@ public interface MessageLog {
      * Loads entries that were appended and not deleted, in their order from a position on; at least one if there is any.
      * {@link LogListener#loaded} brings them.
      *
-     * @param urgency which of them; the others are skipped
+     * @param priorities which of them; the others are skipped
      * @param ticket given back with them
      */
-    void load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket);
+    void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket);
 }

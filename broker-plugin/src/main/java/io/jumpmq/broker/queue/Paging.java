@@ -109,7 +109,11 @@ final class Paging {
         if (!loading && !stopped && ready.pagedOutCount() > 0) {
             loading = true;
             log.load(
-                    ready.pagedOutFrom(), urgency, Math.min(maxMessages, ready.pagedOutRun()), loadBytes(), loadTicket);
+                    ready.pagedOutFrom(),
+                    urgency.priorities(),
+                    Math.min(maxMessages, ready.pagedOutRun()),
+                    loadBytes(),
+                    loadTicket);
         }
     }
 

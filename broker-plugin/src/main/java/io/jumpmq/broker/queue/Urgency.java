@@ -18,8 +18,9 @@ public enum Urgency {
         return message.header().priority() > HIGHEST_NORMAL_PRIORITY ? HIGH : NORMAL;
     }
 
-    /** Whether this selects messages of that urgency. */
-    public boolean selects(Urgency urgency) {
-        return this == ANY || this == urgency;
+    /** The priorities that this selects. */
+    public Priorities priorities() {
+        return new Priorities(
+                this == HIGH ? Priorities.QUORUM_HIGH : 0, this == NORMAL ? HIGHEST_NORMAL_PRIORITY : 255);
     }
 }

@@ -47,7 +47,7 @@ public final class VolatileLog implements MessageLog {
     }
 
     @Override
-    public void load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket) {
+    public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
         throw new IllegalStateException("there is nothing here to load");
     }
 }

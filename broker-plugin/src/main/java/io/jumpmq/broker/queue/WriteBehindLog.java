@@ -191,7 +191,7 @@ public final class WriteBehindLog implements MessageLog {
     }
 
     @Override
-    public void load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket) {
-        caughtUp().load(from, urgency, maxMessages, maxBytes, ticket);
+    public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
+        caughtUp().load(from, priorities, maxMessages, maxBytes, ticket);
     }
 }

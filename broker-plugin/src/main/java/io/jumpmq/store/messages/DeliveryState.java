@@ -1,14 +1,13 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.DeathReason;
-import io.jumpmq.broker.queue.Urgency;
+import io.jumpmq.broker.queue.Priorities;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log tells of a message's life, in four bytes: in the upper one why it died, if it is kept until its dead letter
- * is safe, and in the lower three how often it came back. The two highest bits are its {@link Urgency}, so that a start knows it
- * without reading the message. They are zero in notes of a return, and in messages that earlier releases wrote.
+ * A message's delivery state in four bytes. The lower three count how often it was requeued. The upper one says why it died,
+ * while it waits to be dead-lettered. The two highest bits, the mark, say whether its priority is high for a quorum queue, so that
+ * a start need not read the message. They are zero in records of a requeue, and in messages that earlier releases wrote.
  */
 public final class DeliveryState {
     private static final int REASON_SHIFT = 24;
@@ -16,7 +15,7 @@ public final class DeliveryState {
 
     private static final int URGENCY_SHIFT = 30;
 
-    /** The marks of urgency. Both known ones set the sign bit, with which earlier releases ignore a fate. */
+    /** The marks. Both known ones set the sign bit, with which earlier releases ignore a fate. */
     static final int UNMARKED = 0;
 
     static final int NORMAL = 2;
@@ -24,8 +23,8 @@ public final class DeliveryState {
 
     private DeliveryState() {}
 
-    static int markOf(Message message) {
-        return Urgency.of(message) == Urgency.HIGH ? HIGH : NORMAL;
+    static int markOf(int priority) {
+        return priority >= Priorities.QUORUM_HIGH ? HIGH : NORMAL;
     }
 
     static int mark(int fate) {
@@ -34,11 +33,6 @@ public final class DeliveryState {
 
     static int withMark(int fate, int mark) {
         return (fate & ((1 << URGENCY_SHIFT) - 1)) | (mark << URGENCY_SHIFT);
-    }
-
-    /** Whether a message with this mark is selected; an unmarked one counts as normal. */
-    static boolean selects(Urgency urgency, int mark) {
-        return urgency.selects(mark == HIGH ? Urgency.HIGH : Urgency.NORMAL);
     }
 
     public static int of(int count, @Nullable DeathReason reason) {

@@ -1,27 +1,24 @@
 package io.jumpmq.store.messages;
 
 import io.jumpmq.broker.DamagedMessage;
-import io.jumpmq.broker.queue.LogListener.Died;
 import io.jumpmq.broker.queue.LogListener.Recovered;
+import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;
 import io.jumpmq.store.messages.MessageSegments.Slot;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntPredicate;
 import java.util.function.LongConsumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Where the messages of all queues are, and how much of each segment they take. */
 public final class MessageIndex {
-    /** How much {@link #classify} reads at a time. */
-    private static final int CLASSIFIED_BYTES = 1 << 20;
+    /** How much {@link #readPriorities} reads at a time. */
+    private static final int READ_BYTES = 1 << 20;
 
     private final SegmentTable segments;
     private final Map<Long, QueueIndex> queues = new ConcurrentHashMap<>();
@@ -65,43 +62,30 @@ public final class MessageIndex {
         if (index == null || index.count() == 0) {
             return Recovered.NOTHING;
         }
-        List<Died> dead = index.dead();
-        Set<Long> deadPositions = dead.stream().map(Died::position).collect(Collectors.toSet());
-        LongSummaryStatistics urgent = new LongSummaryStatistics();
-        index.visit(0, mark -> mark == DeliveryState.HIGH, (position, place, size, body) -> {
-            if (!deadPositions.contains(position)) {
-                urgent.accept(body);
-            }
-            return true;
-        });
-        return new Recovered(
-                index.first(),
-                index.last(),
-                index.count() - dead.size(),
-                index.bodyBytes() - dead.stream().mapToLong(Died::bodyBytes).sum(),
-                stoppedInOrder ? index.seen : Long.MAX_VALUE,
-                dead,
-                (int) urgent.getCount(),
-                urgent.getSum());
+        long seen = stoppedInOrder ? index.seen : Long.MAX_VALUE;
+        return new Recovered(index.first(), index.last(), seen, index.dead(), index.ready());
     }
 
-    /** Reads those messages of a queue whose urgency is not known, and marks them. One that cannot be read counts as normal. */
-    public void classify(long queue, SlotReader reader) {
-        List<Slot> slots = findUnmarked(queue, 0);
-        while (!slots.isEmpty()) {
-            QueueIndex index = of(queue);
-            SlotReader.Read read = reader.read(slots);
-            read.messages()
-                    .forEach(one -> index.returned(
-                            one.position(), DeliveryState.withMark(0, DeliveryState.markOf(one.message()))));
-            read.damaged()
-                    .forEach(slot -> index.returned(slot.position(), DeliveryState.withMark(0, DeliveryState.NORMAL)));
-            slots = findUnmarked(queue, slots.get(slots.size() - 1).position() + 1);
+    /** Reads the messages whose priority a queue's settings require and their marks do not give. */
+    public void readPriorities(long queue, QueueSettings settings, SlotReader reader) {
+        if (settings.maxPriority() > 0) {
+            readPriorities(queue, (mark, priority) -> true, reader);
+        } else if (settings.quorum()) {
+            readPriorities(queue, (mark, priority) -> mark == DeliveryState.UNMARKED, reader);
         }
     }
 
-    private List<Slot> findUnmarked(long queue, long from) {
-        return find(queue, from, mark -> mark == DeliveryState.UNMARKED, Integer.MAX_VALUE, CLASSIFIED_BYTES);
+    /** An unreadable message keeps the priority that its mark implies. */
+    private void readPriorities(long queue, QueueIndex.Filter filter, SlotReader reader) {
+        List<Slot> slots = find(queue, 0, filter, Integer.MAX_VALUE, READ_BYTES);
+        while (!slots.isEmpty()) {
+            QueueIndex index = of(queue);
+            reader.read(slots)
+                    .messages()
+                    .forEach(one -> index.prioritize(
+                            one.position(), one.message().header().priority()));
+            slots = find(queue, slots.get(slots.size() - 1).position() + 1, filter, Integer.MAX_VALUE, READ_BYTES);
+        }
     }
 
     /** The highest queue number that is known here. */
@@ -213,13 +197,13 @@ public final class MessageIndex {
 
     // Where to read.
 
-    /** Where the next messages of a queue with certain {@linkplain DeliveryState#mark marks} are, from a position on; at least one if there is any. */
-    List<Slot> find(long queue, long from, IntPredicate marks, int maxMessages, int maxBytes) {
+    /** Where the next messages of a queue that a filter selects are, from a position on; at least one if there is any. */
+    List<Slot> find(long queue, long from, QueueIndex.Filter filter, int maxMessages, int maxBytes) {
         List<Slot> found = new ArrayList<>();
         QueueIndex index = queues.get(queue);
         if (index != null) {
             long[] bytes = {0};
-            index.visit(from, marks, (position, place, size, body) -> {
+            index.visit(from, filter, (position, place, size, body) -> {
                 Segment segment = segments.get(place >>> Integer.SIZE);
                 if (segment == null) {
                     throw new IllegalStateException("message " + position + " of queue " + queue + " is nowhere");

@@ -3,6 +3,7 @@ package io.jumpmq.store.messages;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.NotWrittenException;
@@ -142,14 +143,15 @@ public final class MessageSegments {
      */
     public void append(long queue, long position, Message message, long expiresAtMillis, int fate, boolean persistent)
             throws IOException {
-        int deliveries = DeliveryState.withMark(fate, DeliveryState.markOf(message));
+        int priority = message.header().priority();
+        int deliveries = DeliveryState.withMark(fate, DeliveryState.markOf(priority));
         byte[] exchange = message.exchange().getBytes(UTF_8);
         int size = Records.messageSize(message, exchange.length);
         ByteBuffer out = writer.beginMessage(size);
         Records.putMessage(out, persistent, queue, position, expiresAtMillis, deliveries, exchange, message);
         long offset = writer.endRecord();
         int body = message.body().length;
-        index.put(queue, position, writer.active(), offset, size, body).returned(position, deliveries);
+        index.put(queue, position, writer.active(), offset, size, body).appended(position, deliveries, priority);
         if (persistent) {
             SegmentSummary.message(writer.active().summary, queue, position, offset, size, body, deliveries);
         }
@@ -287,9 +289,13 @@ public final class MessageSegments {
         progress.flushed(commit);
     }
 
-    /** {@link MessageIndex#find}, for messages of one urgency. */
+    /** Where the next messages of a queue with these priorities are, from a position on; at least one if there is any. */
+    public List<Slot> find(long queue, long from, Priorities priorities, int maxMessages, int maxBytes) {
+        return index.find(queue, from, (mark, priority) -> priorities.contains(priority), maxMessages, maxBytes);
+    }
+
     public List<Slot> find(long queue, long from, Urgency urgency, int maxMessages, int maxBytes) {
-        return index.find(queue, from, mark -> DeliveryState.selects(urgency, mark), maxMessages, maxBytes);
+        return find(queue, from, urgency.priorities(), maxMessages, maxBytes);
     }
 
     // Space, and what cannot be read.

@@ -1,12 +1,14 @@
 package io.jumpmq.store.messages;
 
 import io.jumpmq.broker.queue.LogListener.Died;
+import io.jumpmq.broker.queue.LogListener.Group;
+import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.store.format.Records;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Where one queue's messages are, by position: 16 bytes each, in blocks that go when they are empty. */
@@ -23,7 +25,6 @@ public final class QueueIndex {
     private @Nullable Map<Long, Integer> deliveryCounts;
 
     private int count;
-    private long bodyBytes;
 
     /** Told when the broker stopped in order. */
     long seen = -1;
@@ -36,7 +37,26 @@ public final class QueueIndex {
         final int[] sizes = new int[BLOCK];
 
         final int[] bodies = new int[BLOCK];
+
+        /** Null while all priorities are 0. */
+        byte @Nullable [] priorities;
+
         int live;
+
+        int priority(int at) {
+            return priorities == null ? 0 : Byte.toUnsignedInt(priorities[at]);
+        }
+
+        /** Sets a message's priority, and the mark that follows from it. */
+        void prioritize(int at, int priority) {
+            sizes[at] = size(at) | DeliveryState.markOf(priority);
+            if (priorities == null && priority != 0) {
+                priorities = new byte[BLOCK];
+            }
+            if (priorities != null) {
+                priorities[at] = (byte) priority;
+            }
+        }
 
         int size(int at) {
             return sizes[at] & ~MARK_BITS;
@@ -45,6 +65,12 @@ public final class QueueIndex {
         int mark(int at) {
             return sizes[at] & MARK_BITS;
         }
+    }
+
+    /** Selects messages by their {@linkplain DeliveryState#mark mark} and priority. */
+    @FunctionalInterface
+    interface Filter {
+        boolean selects(int mark, int priority);
     }
 
     /** Called with each message. */
@@ -56,10 +82,6 @@ public final class QueueIndex {
 
     public int count() {
         return count;
-    }
-
-    long bodyBytes() {
-        return bodyBytes;
     }
 
     /** Told where a message was before it is put elsewhere, and which size its record had there. */
@@ -74,9 +96,10 @@ public final class QueueIndex {
         int at = (int) (position % BLOCK);
         long before = block.places[at];
         if (before == NOWHERE) {
+            block.prioritize(at, 0);
             block.live++;
             count++;
-            bodyBytes += body;
+
         } else {
             replaced.replaced(before, block.size(at));
         }
@@ -105,9 +128,8 @@ public final class QueueIndex {
     List<Died> dead() {
         return deliveryCounts == null
                 ? List.of()
-                : deliveryCounts.entrySet().stream()
-                        .filter(entry -> DeliveryState.reason(entry.getValue()) != null)
-                        .map(Map.Entry::getKey)
+                : deliveryCounts.keySet().stream()
+                        .filter(this::isDead)
                         .sorted()
                         .map(position -> new Died(position, bodyBytes(position)))
                         .toList();
@@ -122,7 +144,7 @@ public final class QueueIndex {
         }
         block.places[at] = NOWHERE;
         count--;
-        bodyBytes -= block.bodies[at];
+
         if (--block.live == 0) {
             blocks.remove(position / BLOCK);
         }
@@ -133,17 +155,17 @@ public final class QueueIndex {
 
     /** Visits messages in the order of their positions, from one on. The visitor must not change anything. */
     public void visit(long from, Visitor visitor) {
-        visit(from, mark -> true, visitor);
+        visit(from, (mark, priority) -> true, visitor);
     }
 
-    /** The same, of those with certain {@linkplain DeliveryState#mark marks}. */
-    public void visit(long from, IntPredicate marks, Visitor visitor) {
+    /** The same, of those that a filter selects. */
+    public void visit(long from, Filter filter, Visitor visitor) {
         for (Map.Entry<Long, Block> entry : blocks.tailMap(from / BLOCK, true).entrySet()) {
             long base = entry.getKey() * BLOCK;
             Block block = entry.getValue();
             for (int at = (int) Math.max(0, from - base); at < BLOCK; at++) {
                 if (block.places[at] != NOWHERE
-                        && marks.test(block.mark(at))
+                        && filter.selects(block.mark(at), block.priority(at))
                         && !visitor.visit(base + at, block.places[at], block.size(at), block.bodies[at])) {
                     return;
                 }
@@ -173,15 +195,21 @@ public final class QueueIndex {
         return -1;
     }
 
-    /** Notes the {@link DeliveryState} of a message. Its first mark stays, for its queue has sorted it by that. */
+    /** Records the state of a message that was read at a start, requeued or dead-lettered. A high mark implies the lowest high priority. */
     void returned(long position, int fate) {
+        int mark = DeliveryState.mark(fate);
+        appended(position, fate, mark == DeliveryState.HIGH ? Priorities.QUORUM_HIGH : 0);
+    }
+
+    /** Records the {@link DeliveryState} of a message. The priority that came with its first mark stays: its queue has sorted it by that. */
+    void appended(long position, int fate, int priority) {
         Block block = blocks.get(position / BLOCK);
         int at = (int) (position % BLOCK);
         if (block == null || block.places[at] == NOWHERE) {
             return;
         }
-        if (block.mark(at) == DeliveryState.UNMARKED) {
-            block.sizes[at] |= DeliveryState.mark(fate);
+        if (block.mark(at) == DeliveryState.UNMARKED && DeliveryState.mark(fate) != DeliveryState.UNMARKED) {
+            block.prioritize(at, priority);
         }
         int unmarked = DeliveryState.withMark(fate, DeliveryState.UNMARKED);
         if (unmarked > 0) {
@@ -190,6 +218,37 @@ public final class QueueIndex {
             }
             deliveryCounts.put(position, unmarked);
         }
+    }
+
+    /** Sets the exact priority of a message that has been read. */
+    void prioritize(long position, int priority) {
+        Block block = blocks.get(position / BLOCK);
+        if (block != null) {
+            block.prioritize((int) (position % BLOCK), priority);
+        }
+    }
+
+    /** The messages that did not die, by ascending priority. */
+    List<Group> ready() {
+        int[] counts = new int[Priorities.ALL.highest() + 1];
+        long[] bytes = new long[counts.length];
+        blocks.forEach((number, block) -> {
+            for (int at = 0; at < BLOCK; at++) {
+                if (block.places[at] != NOWHERE && !isDead(number * BLOCK + at)) {
+                    counts[block.priority(at)]++;
+                    bytes[block.priority(at)] += block.bodies[at];
+                }
+            }
+        });
+        return IntStream.range(0, counts.length)
+                .filter(priority -> counts[priority] > 0)
+                .mapToObj(priority -> new Group(priority, counts[priority], bytes[priority]))
+                .toList();
+    }
+
+    private boolean isDead(long position) {
+        Integer state = deliveryCounts == null ? null : deliveryCounts.get(position);
+        return state != null && DeliveryState.reason(state) != null;
     }
 
     /** The {@link DeliveryState} of a message, with its mark. */

@@ -7,6 +7,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.LogListener.Recovered;
 import io.jumpmq.broker.queue.MessageLog;
+import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.metrics.DiskCounters;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.metrics.StoreFigures;
@@ -113,15 +114,12 @@ public final class DiskMessageStore implements MessageStore {
     }
 
     @Override
-    public void classify(long queue) {
-        if (!writer.isAlive()) {
-            segments.index().classify(queue, reader);
+    public Recovered recovered(long queue, QueueSettings settings) {
+        if (writer.isAlive()) {
+            return Recovered.NOTHING;
         }
-    }
-
-    @Override
-    public Recovered recovered(long queue) {
-        return writer.isAlive() ? Recovered.NOTHING : segments.index().recovered(queue);
+        segments.index().readPriorities(queue, settings, reader);
+        return segments.index().recovered(queue);
     }
 
     @Override

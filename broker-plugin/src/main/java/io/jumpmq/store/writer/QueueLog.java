@@ -4,8 +4,8 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.DeathReason;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.MessageLog;
+import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.broker.queue.QueueEntry;
-import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.store.messages.DeliveryState;
 
 /** One queue's part of the log: notes what is to be done; it is handed over when the loop's turn ends. */
@@ -70,7 +70,7 @@ public final class QueueLog implements MessageLog {
     }
 
     @Override
-    public void load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket) {
-        outbox.load(this, new WriteBatch.Load(from, urgency, maxMessages, maxBytes, ticket));
+    public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
+        outbox.load(this, new WriteBatch.Load(from, priorities, maxMessages, maxBytes, ticket));
     }
 }

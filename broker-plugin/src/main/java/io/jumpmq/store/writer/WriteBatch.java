@@ -1,7 +1,7 @@
 package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.Urgency;
+import io.jumpmq.broker.queue.Priorities;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +18,7 @@ public final class WriteBatch {
     static final byte ANNOTATED_PERSISTENT = 9;
 
     /** Messages to be read back. */
-    record Load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket) {}
+    record Load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {}
 
     /** A stored message with a new header. */
     record Annotated(Message message, long expiresAtMillis) {}

@@ -3,7 +3,6 @@ package io.jumpmq.store.writer;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.LogListener.Loaded;
 import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegments.Commit;
@@ -175,10 +174,12 @@ public final class WriteRound {
     /** Its messages are read after they are written, in this round at the latest; or they wait for that here. */
     private void load(QueueLog log, WriteBatch.Load load) {
         awaited++;
-        List<Slot> slots = segments.find(log.queue, load.from(), load.urgency(), load.maxMessages(), load.maxBytes());
+        List<Slot> slots =
+                segments.find(log.queue, load.from(), load.priorities(), load.maxMessages(), load.maxBytes());
         NavigableMap<Long, Deferred> waiting = deferred.of(log, load.from());
         waiting.values()
-                .removeIf(one -> !load.urgency().selects(Urgency.of(one.stored().message())));
+                .removeIf(one -> !load.priorities()
+                        .contains(one.stored().message().header().priority()));
         List<Slot> before = waiting.isEmpty()
                 ? slots
                 : slots.stream()

@@ -98,10 +98,11 @@ class PagingTest {
         }
 
         @Override
-        public void load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket) {
+        public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
             loads.add(() -> {
                 List<LogListener.Stored> found = kept.tailMap(from, true).values().stream()
-                        .filter(one -> urgency.selects(Urgency.of(one.message())))
+                        .filter(one ->
+                                priorities.contains(one.message().header().priority()))
                         .limit(Math.min(7, maxMessages))
                         .toList();
                 read += found.size();

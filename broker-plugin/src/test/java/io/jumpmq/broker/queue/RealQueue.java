@@ -237,7 +237,7 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
     }
 
     @Override
-    public void load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket) {
+    public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
         throw new AssertionError("nothing is stored");
     }
 

@@ -55,7 +55,7 @@ class SlowLog implements MessageLog {
     }
 
     @Override
-    public void load(long from, Urgency urgency, int maxMessages, int maxBytes, int ticket) {
+    public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
         throw new AssertionError("nothing is stored");
     }
 }

@@ -367,7 +367,7 @@ class DecisionsTest {
                 try {
                     catalog.decide(command).forEach(DecisionsTest::recorded);
                 } catch (AmqpException e) {
-                    assertThat(e.getMessage()).contains("cannot be kept; the limit is " + Change.MAX_BYTES);
+                    assertThat(e.getMessage()).contains("is too large to store; the limit is " + Change.MAX_BYTES);
                     refused++;
                 }
             }
@@ -460,7 +460,7 @@ class DecisionsTest {
                 "/", "ch", new Command.RingArray(HashAlgorithm.JUMP, 5, runs), OptionalLong.empty());
         assertThatThrownBy(() -> catalog.decide(restore))
                 .isInstanceOf(AmqpException.class)
-                .hasMessageMatching("a ring that takes \\d+ bytes cannot be kept; the limit is " + Change.MAX_BYTES);
+                .hasMessageMatching("a ring of \\d+ bytes is too large to store; the limit is " + Change.MAX_BYTES);
         Iterable<RingState.Run<String>> named = () -> runs.stream()
                 .map(run -> new RingState.Run<>("Q" + run.destination(), 1))
                 .iterator();

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.fail;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Urgency;
+import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.disk.Disk;
@@ -194,7 +194,7 @@ public class MessageSegmentsTest {
         log.deleteRange(2, 0, count / 2);
         log.deleteQueue(3);
         log.write();
-        assertThat(log.find(1, 0, Urgency.ANY, count, Integer.MAX_VALUE)).hasSize(10);
+        assertThat(log.find(1, 0, Priorities.ALL, count, Integer.MAX_VALUE)).hasSize(10);
         assertThat(log.stop(Map.of(1L, 5L))).as("a stop in order").isFalse();
         SimulatedDisk stopped = disk.kill();
         assertThat(MessageSegments.open(stopped, supply(stopped), SEGMENT)
@@ -229,7 +229,7 @@ public class MessageSegmentsTest {
         SlotReader reader = new SlotReader(List.of(BasicFormat.INSTANCE));
         long from = 0;
         while (true) {
-            List<Stored> some = reader.read(log.find(queue, from, Urgency.ANY, 100, 1 << 16))
+            List<Stored> some = reader.read(log.find(queue, from, Priorities.ALL, 100, 1 << 16))
                     .messages();
             if (some.isEmpty()) {
                 return found;
@@ -345,7 +345,7 @@ public class MessageSegmentsTest {
             List<String> names = damaged.list();
             String name = names.get(random.nextInt(names.size()));
             if (flip % 2 == 0) {
-                name = Segment.name(subject.log.find(1, 0, Urgency.ANY, 1000, 1 << 20).stream()
+                name = Segment.name(subject.log.find(1, 0, Priorities.ALL, 1000, 1 << 20).stream()
                         .mapToLong(slot -> slot.segment().number)
                         .max()
                         .orElseThrow());
@@ -471,7 +471,7 @@ public class MessageSegmentsTest {
         MessageSegments again = MessageSegments.open(disk, supply(disk), SEGMENT);
         assertThat(again.index().recovered(1).seen()).isEqualTo(1);
         List<Stored> stored = new SlotReader(List.of(BasicFormat.INSTANCE))
-                .read(again.find(1, 0, Urgency.ANY, 10, 1 << 20))
+                .read(again.find(1, 0, Priorities.ALL, 10, 1 << 20))
                 .messages();
         assertThat(stored).extracting(Stored::deliveryCount).containsExactly(0, 4, 0);
         assertThat(stored).extracting(Stored::expiresAtMillis).containsExactly(1000L, 1001L, 1002L);
@@ -574,12 +574,12 @@ public class MessageSegmentsTest {
             }
         }
         compact(log);
-        assertThat(log.find(1, 0, Urgency.ANY, 1000, Integer.MAX_VALUE)).hasSize(100);
+        assertThat(log.find(1, 0, Priorities.ALL, 1000, Integer.MAX_VALUE)).hasSize(100);
         long full = log.segments().diskBytes();
         room[0] = true;
         compact(log);
         assertThat(log.segments().diskBytes()).isLessThan(full / 2);
-        assertThat(log.find(1, 0, Urgency.ANY, 1000, Integer.MAX_VALUE)).hasSize(100);
+        assertThat(log.find(1, 0, Priorities.ALL, 1000, Integer.MAX_VALUE)).hasSize(100);
         assertThat(content(MessageSegments.open(disk, supply, SEGMENT), 1)).hasSize(100);
     }
 
@@ -601,7 +601,7 @@ public class MessageSegmentsTest {
         log = MessageSegments.open(disk, supply(disk), SEGMENT);
         compact(log);
         SlotReader reader = new SlotReader(List.of(BasicFormat.INSTANCE));
-        assertThat(reader.read(log.find(1, count - 1, Urgency.ANY, 1, Integer.MAX_VALUE))
+        assertThat(reader.read(log.find(1, count - 1, Priorities.ALL, 1, Integer.MAX_VALUE))
                         .messages())
                 .hasSize(1);
     }

@@ -9,7 +9,7 @@ import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Urgency;
+import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.Permission;
 import io.jumpmq.session.amqp091.BasicFormat;
@@ -170,7 +170,7 @@ class StoreDamageTest {
             CatalogReplay known = new CatalogReplay(found.catalog().changes());
             assertThat(known.refused()).isEmpty();
             CatalogJournal.open(files.catalog(), found.catalog(), 4096)
-                    .snapshot(known.catalog().snapshot());
+                    .snapshot(known.catalog().snapshot(), Set.of());
             log = found.messages().log();
             log.begin(found.messages());
             Set<Long> deleted = new HashSet<>(found.catalog().queues());
@@ -186,7 +186,7 @@ class StoreDamageTest {
             served.clear();
             for (long queue : log.index().queues()) {
                 SlotReader.Read read = new SlotReader(List.of(BasicFormat.INSTANCE))
-                        .read(log.find(queue, 0, Urgency.ANY, Integer.MAX_VALUE, Integer.MAX_VALUE));
+                        .read(log.find(queue, 0, Priorities.ALL, Integer.MAX_VALUE, Integer.MAX_VALUE));
                 for (Stored stored : read.messages()) {
                     served.of(queue)
                             .put(stored.position(), new String(stored.message().body(), UTF_8));

@@ -11,7 +11,9 @@ import com.rabbitmq.client.GetResponse;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.DeathReason;
-import io.jumpmq.broker.queue.Urgency;
+import io.jumpmq.broker.queue.LogListener.Group;
+import io.jumpmq.broker.queue.Priorities;
+import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.messages.MessageSegments.Slot;
@@ -20,14 +22,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The log knows which messages are urgent without reading them, across restarts. */
-class StoredUrgencyTest {
+/** The log selects messages by priority, also after a restart. */
+class StoredPriorityTest {
     private static final long QUEUE = 1;
     private static final long SEGMENT_BYTES = 1 << 16;
 
+    private static final Priorities HIGH = new Priorities(5, 255);
+
+    private final SlotReader reader = new SlotReader(List.of(BasicFormat.INSTANCE));
     private final SimulatedDisk disk = new SimulatedDisk();
 
     private MessageSegments open() throws IOException {
@@ -38,8 +45,7 @@ class StoredUrgencyTest {
     private MessageSegments filled() throws IOException {
         MessageSegments log = open();
         for (int position = 0; position < 300; position++) {
-            byte[] properties = {0x08, 0, (byte) (position % 100 == 50 ? 9 : 0)};
-            Message message = new Message("", new byte[0], BasicFormat.INSTANCE.header(properties), new byte[1_000]);
+            Message message = message(position % 100 == 50 ? 200 : position % 100 == 7 ? 3 : 0);
             log.append(QUEUE, position, message, Long.MAX_VALUE, 0, true);
         }
         log.returned(QUEUE, 150, DeliveryState.of(2, DeathReason.REJECTED));
@@ -47,32 +53,81 @@ class StoredUrgencyTest {
         return log;
     }
 
-    private static List<Slot> find(MessageSegments log, Urgency urgency) {
-        return log.find(QUEUE, 0, urgency, Integer.MAX_VALUE, Integer.MAX_VALUE);
+    private static List<Slot> find(MessageSegments log, Priorities priorities) {
+        return log.find(QUEUE, 0, priorities, Integer.MAX_VALUE, Integer.MAX_VALUE);
     }
 
     @Test
     void urgencyAndFateAreBothRecovered() throws IOException {
         filled();
         MessageSegments log = open();
-        assertThat(find(log, Urgency.HIGH)).map(Slot::position).containsExactly(50L, 150L, 250L);
-        assertThat(find(log, Urgency.HIGH)).map(Slot::died).containsExactly(false, true, false);
-        assertThat(find(log, Urgency.NORMAL)).hasSize(297);
-        assertThat(log.index().recovered(QUEUE).urgentCount()).isEqualTo(2);
-        assertThat(log.index().recovered(QUEUE).urgentBytes()).isEqualTo(2_000);
+        assertThat(find(log, HIGH)).map(Slot::position).containsExactly(50L, 150L, 250L);
+        assertThat(find(log, HIGH)).map(Slot::died).containsExactly(false, true, false);
+        assertThat(find(log, new Priorities(0, 4))).hasSize(297);
+        assertThat(log.index().recovered(QUEUE).ready())
+                .containsExactly(new Group(0, 297, 297_000), new Group(5, 2, 2_000));
+    }
+
+    @Test
+    void aPriorityQueueRecoversExactPriorities() throws IOException {
+        filled();
+        MessageSegments log = open();
+        log.index().readPriorities(QUEUE, settings(false, 10), reader);
+        assertThat(log.index().recovered(QUEUE).ready())
+                .containsExactly(new Group(0, 294, 294_000), new Group(3, 3, 3_000), new Group(200, 2, 2_000));
+        assertThat(find(log, new Priorities(1, 4))).map(Slot::position).containsExactly(7L, 107L, 207L);
+    }
+
+    @Test
+    void theFirstAppendFixesThePriority() throws IOException {
+        MessageSegments log = open();
+        log.append(QUEUE, 0, message(0), Long.MAX_VALUE, 0, true);
+        log.append(QUEUE, 1, message(3), Long.MAX_VALUE, 0, true);
+        log.annotated(QUEUE, 1, message(9), Long.MAX_VALUE, 0, true);
+        log.returned(QUEUE, 1, DeliveryState.of(1, null));
+        assertThat(find(log, new Priorities(3, 3))).map(Slot::position).containsExactly(1L);
+
+        log.delete(QUEUE, 1);
+        log.append(QUEUE, 1, message(0), Long.MAX_VALUE, 0, true);
+        assertThat(find(log, new Priorities(0, 0))).hasSize(2);
+    }
+
+    private static Message message(int priority) {
+        byte[] properties = {0x08, 0, (byte) priority};
+        return new Message("", new byte[0], BasicFormat.INSTANCE.header(properties), new byte[1_000]);
+    }
+
+    private static QueueSettings settings(boolean quorum, int maxPriority) {
+        OptionalLong none = OptionalLong.empty();
+        return new QueueSettings(
+                quorum,
+                true,
+                false,
+                none,
+                none,
+                none,
+                none,
+                QueueSettings.Overflow.DROP_HEAD,
+                null,
+                null,
+                false,
+                maxPriority,
+                OptionalInt.empty(),
+                false,
+                none);
     }
 
     @Test
     void messagesThatAnEarlierReleaseStoredAreClassifiedByReadingThem() throws IOException {
         MessageSegments log = filled();
-        for (Slot slot : find(log, Urgency.ANY)) { // As recovery indexes a record without a mark.
+        for (Slot slot : find(log, Priorities.ALL)) { // As recovery indexes a record without a mark.
             log.index().remove(QUEUE, slot.position());
             log.index().put(QUEUE, slot.position(), slot.segment(), slot.offset(), slot.size(), slot.bodyBytes());
         }
-        assertThat(find(log, Urgency.HIGH)).isEmpty();
+        assertThat(find(log, HIGH)).isEmpty();
 
-        log.index().classify(QUEUE, new SlotReader(List.of(BasicFormat.INSTANCE)));
-        assertThat(find(log, Urgency.HIGH)).map(Slot::position).containsExactly(50L, 150L, 250L);
+        log.index().readPriorities(QUEUE, settings(true, 0), reader);
+        assertThat(find(log, HIGH)).map(Slot::position).containsExactly(50L, 150L, 250L);
     }
 
     private interface Session {
