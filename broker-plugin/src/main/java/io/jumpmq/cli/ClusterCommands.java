@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "cluster",
         description = {
-            "Shows and changes which nodes belong together. Any running node of the cluster can be asked.",
+            "Shows and changes cluster membership.",
+            "Send these commands to any running node of the cluster.",
             "See docs/clustering.md."
         },
         mixinStandardHelpOptions = true,
@@ -41,10 +42,14 @@ final class ClusterCommands {
 
     @Command(
             name = "status",
-            description = "Tells how all nodes are. Exit code 1: the one that is asked can agree on no changes.",
+            description = "Shows the state of all nodes. Exits with 1 if the target node has no quorum.",
             mixinStandardHelpOptions = true)
     int status(
-            @Option(names = "--format", paramLabel = "text|json", defaultValue = "text", description = "Default: text")
+            @Option(
+                            names = "--format",
+                            paramLabel = "text|json",
+                            defaultValue = "text",
+                            description = "Output format. Default: text.")
                     Format format,
             @Mixin Connect connect) {
         JsonNode status = client(connect).get(ManagementClient.path("cluster"));
@@ -54,26 +59,27 @@ final class ClusterCommands {
 
     @Command(
             name = "init",
-            description = "Makes the secret of a new cluster, unless it is there, and tells how to start its nodes.",
+            description =
+                    "Creates the secret file of a new cluster if it is missing, and prints the commands that start the nodes.",
             mixinStandardHelpOptions = true)
     int init(
             @Parameters(
                             paramLabel = "FILE",
                             arity = "0..1",
                             defaultValue = "cluster.secret",
-                            description = "Where. Default: cluster.secret")
+                            description = "The secret file to create. Default: cluster.secret.")
                     Path file) {
         try {
             if (Files.notExists(file)) {
                 ClusterSecret.make(file);
             }
         } catch (IOException e) {
-            throw new UsageException("the secret cannot be written: " + e.getMessage());
+            throw new UsageException("cannot write the cluster secret file: " + e.getMessage());
         }
-        console.print("Every node needs a copy of " + file + ", which nobody else may read.\n\n"
-                + "The first node, new or with data that it keeps:\n"
+        console.print("Every node needs a copy of " + file + ", readable only by the user that runs the node.\n\n"
+                + "Start the first node, which keeps any data that it has:\n"
                 + "  jumpmq server --node-name n1 --cluster-secret-file " + file + "\n"
-                + "Each other one, new, with FIRST for the machine of the first:\n"
+                + "Start each other node with an empty data directory; FIRST is the host of the first node:\n"
                 + "  jumpmq server --node-name n2 --cluster-secret-file " + file + " --join FIRST:25672\n");
         return JumpMqCommand.OK;
     }
@@ -81,17 +87,14 @@ final class ClusterCommands {
     @Command(
             name = "join",
             description = {
-                "Has the node that is asked join the cluster of another one.",
-                "It has to run with a cluster port, and belong to no other node. What it holds is lost: --discard says that this is"
-                        + " known."
+                "Makes the target node join the cluster of another node.",
+                "The node must have a cluster port and must not be clustered with other nodes. Joining deletes its data; confirm that with --discard."
             },
             mixinStandardHelpOptions = true)
     int join(
             @Parameters(paramLabel = "HOST:PORT", description = "The cluster port of a node of that cluster.")
                     String contact,
-            @Option(
-                            names = "--discard",
-                            description = "Gives up all queues, messages and users of the node that joins.")
+            @Option(names = "--discard", description = "Delete all queues, messages and users of the joining node.")
                     boolean discard,
             @Mixin Connect connect) {
         client(connect).post(ManagementClient.path("cluster", "join"), Map.of("contact", contact, "discard", discard));
@@ -102,18 +105,21 @@ final class ClusterCommands {
     @Command(
             name = "leave",
             description = {
-                "Has the node that is asked leave its cluster for good, after telling what goes with it and asking.",
-                "To stop a node for a while, just stop it."
+                "Removes the target node from its cluster permanently. Lists the queues that will be deleted and asks first.",
+                "To take a node down temporarily, stop its process instead."
             },
             mixinStandardHelpOptions = true)
-    int leave(@Option(names = "--yes", description = "Does not ask.") boolean yes, @Mixin Connect connect) {
+    int leave(
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
+            @Mixin Connect connect) {
         ManagementClient client = client(connect);
         int code = remove(
                 client,
                 client.get(ManagementClient.path("cluster")).path("node").asText(),
                 yes);
         if (code == JumpMqCommand.OK) {
-            console.print("Its broker has stopped. 'jumpmq cluster join HOST:PORT --discard' makes it a new node.\n");
+            console.print(
+                    "The node's broker has stopped. To add it to a cluster as a new node, run 'jumpmq cluster join HOST:PORT --discard'.\n");
         }
         return code;
     }
@@ -121,35 +127,36 @@ final class ClusterCommands {
     @Command(
             name = "forget",
             description = {
-                "Takes a node that will not come back out of the cluster, after telling what goes with it and asking.",
-                "Delete its data directory, so that it does not come back with what it knew."
+                "Removes a permanently lost node from the cluster. Lists the queues that will be deleted and asks first.",
+                "Afterwards, delete the node's data directory so that it cannot restart with stale data."
             },
             mixinStandardHelpOptions = true)
     int forget(
-            @Parameters(paramLabel = "NODE", description = "Its name.") String node,
-            @Option(names = "--yes", description = "Does not ask.") boolean yes,
+            @Parameters(paramLabel = "NODE", description = "The node's name.") String node,
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
             @Mixin Connect connect) {
         return remove(client(connect), node, yes);
     }
 
     private int remove(ManagementClient client, String node, boolean yes) {
         console.print(belongings(node, client.get(ManagementClient.path("cluster", "nodes", node, "belongings"))));
-        if (!yes && !(console.interactive() && console.confirms("Give this up?"))) {
-            console.print("Nothing was changed: --yes gives that up.\n");
+        if (!yes && !(console.interactive() && console.confirms("Remove the node and delete its queues?"))) {
+            console.print("Nothing was changed. Use --yes to remove the node and delete its queues.\n");
             return JumpMqCommand.NO;
         }
         client.delete(ManagementClient.path("cluster", "nodes", node));
-        console.print("Node " + node + " does not belong to the cluster any more.\n");
+        console.print("Node " + node + " was removed from the cluster.\n");
         return JumpMqCommand.OK;
     }
 
     @Command(
             name = "transfer-leader",
-            description = "Has another node lead, such as before maintenance. Clients notice nothing.",
+            description = "Makes another node the leader, for example before maintenance. Clients are not affected.",
             mixinStandardHelpOptions = true)
-    int transfer(@Parameters(paramLabel = "NODE", description = "Its name.") String node, @Mixin Connect connect) {
+    int transfer(
+            @Parameters(paramLabel = "NODE", description = "The node's name.") String node, @Mixin Connect connect) {
         client(connect).put(ManagementClient.path("cluster", "leader"), Map.of("name", node));
-        console.print("Node " + node + " leads.\n");
+        console.print("Node " + node + " is now the leader.\n");
         return JumpMqCommand.OK;
     }
 
@@ -182,13 +189,13 @@ final class ClusterCommands {
         }
         StringBuilder text = new StringBuilder("Cluster ")
                 .append(status.path("name").asText())
-                .append(", asked at ")
+                .append(", as seen by ")
                 .append(status.path("node").asText())
                 .append(": ")
                 .append(
                         status.path("quorum").asBoolean()
-                                ? "changes can be agreed on.\n"
-                                : "NO CHANGES CAN BE AGREED ON from there; messages flow.\n")
+                                ? "quorum is available.\n"
+                                : "NO QUORUM. This node cannot change the topology, but still routes messages.\n")
                 .append('\n');
         rows.forEach(row -> text.append(line(row, rows)));
         text.append(votingNote("\n", status));
@@ -225,7 +232,7 @@ final class ClusterCommands {
     private static String move(JsonNode move) {
         return String.format(
                 Locale.ROOT,
-                "%nQueue '%s' in virtual host '%s' moves from %s to %s: %s",
+                "%nQueue '%s' in virtual host '%s' is moving from %s to %s: %s",
                 move.path("name").asText(),
                 move.path("vhost").asText(),
                 move.path("from").asText(),
@@ -247,7 +254,7 @@ final class ClusterCommands {
     private static String belongings(String node, JsonNode all) {
         StringBuilder text = new StringBuilder(String.format(
                 Locale.ROOT,
-                "With node %s go %,d queues with their messages, and %,d bindings to them.%n",
+                "Removing node %s deletes %,d queues with their messages, and %,d bindings to them.%n",
                 node,
                 all.path("queue_count").asInt(),
                 all.path("binding_count").asInt()));
@@ -257,12 +264,13 @@ final class ClusterCommands {
         }
         for (JsonNode queue : all.path("moving_queues")) {
             text.append("Queue '" + queue.path("name").asText() + "' in virtual host '"
-                    + queue.path("vhost").asText() + "' is moving, and loses the messages that are there.\n");
+                    + queue.path("vhost").asText()
+                    + "' is moving, and will lose the messages that are on that node.\n");
         }
         for (JsonNode ring : all.path("rings")) {
             text.append(String.format(
                     Locale.ROOT,
-                    "Of exchange '%s' in virtual host '%s', they have %.2f %% of all keys, which go to the queues that are left.%n",
+                    "On exchange '%s' in virtual host '%s', these queues own %.2f %% of all keys, which will move to the remaining queues.%n",
                     ring.path("exchange").asText(),
                     ring.path("vhost").asText(),
                     100 * ring.path("share").asDouble()));

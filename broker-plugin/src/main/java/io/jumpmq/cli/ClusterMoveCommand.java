@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "move",
         description = {
-            "Moves a queue with its messages to another node, and waits until it is there.",
-            "Clients go on, and no key goes to another queue. Whoever breaks off the command does not stop the move."
+            "Moves a queue with its messages to another node, and waits for the move to finish.",
+            "Clients stay connected, and no key moves to another queue. Interrupting the command does not stop the move."
         },
         mixinStandardHelpOptions = true)
 final class ClusterMoveCommand implements Callable<Integer> {
@@ -28,19 +28,26 @@ final class ClusterMoveCommand implements Callable<Integer> {
 
     private final Console console;
 
-    @Parameters(index = "0", paramLabel = "QUEUE")
+    @Parameters(index = "0", paramLabel = "QUEUE", description = "The name of the queue.")
     private @Nullable String queue;
 
-    @Parameters(index = "1", paramLabel = "NODE", description = "Its name, as 'jumpmq cluster status' shows it.")
+    @Parameters(
+            index = "1",
+            paramLabel = "NODE",
+            description = "The destination node, as 'jumpmq cluster status' shows it.")
     private @Nullable String node;
 
-    @Option(names = "--vhost", paramLabel = "VHOST", defaultValue = "/", description = "Default: /")
+    @Option(names = "--vhost", paramLabel = "VHOST", defaultValue = "/", description = "The virtual host. Default: /.")
     private String vhost = "/";
 
-    @Option(names = "--no-wait", description = "Returns when the move has begun.")
+    @Option(names = "--no-wait", description = "Return as soon as the move has started.")
     private boolean isNotAwaited;
 
-    @Option(names = "--format", paramLabel = "text|json", defaultValue = "text", description = "Default: text")
+    @Option(
+            names = "--format",
+            paramLabel = "text|json",
+            defaultValue = "text",
+            description = "Output format. Default: text.")
     private Format format = Format.text;
 
     @Mixin
@@ -69,7 +76,7 @@ final class ClusterMoveCommand implements Callable<Integer> {
         String home = document.path("node").asText();
         if (!home.equals(to)) {
             throw new RefusedException("queue '" + name + "' is on node " + home + ": node " + to
-                    + " was forgotten meanwhile, or somebody has moved it on");
+                    + " was removed from the cluster during the move, or the queue was moved again");
         }
         double seconds = (System.nanoTime() - begun) / NANOS;
         console.print(
@@ -79,7 +86,7 @@ final class ClusterMoveCommand implements Callable<Integer> {
                                 ? String.format(
                                         Locale.ROOT, "Queue '%s' is on node %s, after %.1f s.%n", name, home, seconds)
                                 : "Queue '" + name + "' is moving to node " + home
-                                        + ". 'jumpmq cluster status' shows how far it is.\n");
+                                        + ". 'jumpmq cluster status' shows the progress.\n");
         return JumpMqCommand.OK;
     }
 
@@ -100,7 +107,7 @@ final class ClusterMoveCommand implements Callable<Integer> {
                         Locale.ROOT,
                         "%,d messages left",
                         move.path("messages_left").asLong())
-                : "node " + move.path("from").asText() + " cannot be reached: the move goes on when it is back";
+                : "node " + move.path("from").asText() + " is unreachable; the move resumes when it returns";
     }
 
     private void progress(String text) {

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.rabbitmq.client.CancelCallback;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.ShutdownSignalException;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingCommand;
@@ -35,22 +35,22 @@ import picocli.CommandLine.Option;
 @Command(
         name = "demo",
         description = {
-            "Spreads 150,000 real messages over queues by weight, then lets a queue join, one leave, and a weight change;",
-            "tells each time which share of the keys should move, and which did.",
-            "Uses the broker at localhost:5672, or one of its own in this process if nobody answers there."
+            "Demonstrates the consistent-hash exchange with real messages.",
+            "Spreads messages over weighted queues, then adds a queue, removes one and changes a weight. Each step compares the predicted and the observed share of keys that move.",
+            "Uses the broker at localhost:5672, or starts an embedded broker if the connection is refused."
         },
         mixinStandardHelpOptions = true,
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:the keys are spread as the weights say, and moved as predicted",
-            "1:they are not",
-            "2:wrong usage",
-            "3:the broker cannot be reached, or has refused"
+            "0:the keys follow the weights and moved as predicted",
+            "1:the distribution or the movement differs from the prediction",
+            "2:invalid usage",
+            "3:the broker is unreachable or refused the request"
         })
 public final class DemoCommand implements Callable<Integer> {
-    private static final String DEFAULT_URI = "amqp://guest:guest@localhost:5672";
+    private static final String CONNECTION_NAME = "jumpmq demo";
     private static final int BATCH = 500;
-    private static final long PATIENCE_MILLIS = 60_000;
+    private static final long TIMEOUT_MILLIS = 60_000;
     private static final long REDRAW_NANOS = 100_000_000;
     private static final double ALPHA = 1e-4;
 
@@ -67,24 +67,30 @@ public final class DemoCommand implements Callable<Integer> {
 
     private final Console console;
     private final Supplier<Embedded> embedded;
+    private final String defaultUri;
 
     @Option(
             names = "--uri",
             paramLabel = "URI",
-            description = "The broker. Default: " + DEFAULT_URI + ", or an own one")
+            description = "The broker's AMQP URI. Default: " + AmqpEndpoint.DEFAULT_URI + ", or an embedded broker.")
     private @Nullable String uri;
 
     @Option(
             names = "--messages",
             paramLabel = "N",
-            description = "How many messages in each step. Default: ${DEFAULT-VALUE}")
+            description = "Messages to publish in each step. Default: ${DEFAULT-VALUE}.")
     private int messages = 150_000;
 
-    @Option(names = "--format", paramLabel = "text|json", description = "How the result is written. Default: text")
+    @Option(names = "--format", paramLabel = "text|json", description = "Output format. Default: text.")
     private Format format = Format.text;
 
     /** The command; {@code embedded} starts a broker when there is none. */
     public DemoCommand(Console console, Supplier<Embedded> embedded) {
+        this(console, embedded, AmqpEndpoint.DEFAULT_URI);
+    }
+
+    DemoCommand(Console console, Supplier<Embedded> embedded, String defaultUri) {
+        this.defaultUri = defaultUri;
         this.console = console;
         this.embedded = embedded;
     }
@@ -94,39 +100,22 @@ public final class DemoCommand implements Callable<Integer> {
         if (messages < 1000 || messages > 10_000_000) {
             throw new UsageException("--messages must be from 1000 to 10000000, not " + messages);
         }
-        try (Connection connection = connect(uri == null ? DEFAULT_URI : uri)) {
-            return show(connection, (uri == null ? DEFAULT_URI : uri).replaceFirst("//.*@", "//"));
-        } catch (ConnectException e) {
-            if (uri != null) {
-                throw new RefusedException(
-                        "nobody answers at " + uri.replaceFirst("//.*@", "//") + ": is the broker running?");
+        AmqpEndpoint external = new AmqpEndpoint(uri == null ? defaultUri : uri);
+        try (Connection connection = external.connect(CONNECTION_NAME)) {
+            return show(connection, external.toString());
+        } catch (IOException | TimeoutException | ShutdownSignalException e) {
+            if (uri != null || !(e instanceof ConnectException)) {
+                throw external.explain(e);
             }
-        } catch (IOException | TimeoutException e) {
-            throw new RefusedException("the broker refuses: " + reason(e));
         }
-        try (Embedded broker = embedded.get();
-                Connection connection = connect(broker.uri())) {
-            return show(connection, "a broker of its own in this process");
+        try (Embedded broker = embedded.get()) {
+            AmqpEndpoint own = new AmqpEndpoint(broker.uri());
+            try (Connection connection = own.connect(CONNECTION_NAME)) {
+                return show(connection, "an embedded broker");
+            } catch (IOException | TimeoutException | ShutdownSignalException e) {
+                throw own.explain(e);
+            }
         }
-    }
-
-    private static String reason(Throwable failure) {
-        Throwable cause = failure;
-        while (cause.getCause() != null) {
-            cause = cause.getCause();
-        }
-        return String.valueOf(cause.getMessage());
-    }
-
-    private static Connection connect(String to) throws IOException, TimeoutException {
-        ConnectionFactory factory = new ConnectionFactory();
-        factory.setAutomaticRecoveryEnabled(false);
-        try {
-            factory.setUri(to);
-        } catch (Exception e) {
-            throw new UsageException("'" + to + "' is no URI such as " + DEFAULT_URI);
-        }
-        return factory.newConnection("jumpmq demo");
     }
 
     private int show(Connection connection, String where) throws Exception {
@@ -150,7 +139,7 @@ public final class DemoCommand implements Callable<Integer> {
         if (format == Format.json) {
             console.print(Json.pretty(Map.of("good", good, "messages", messages, "steps", steps)));
         } else {
-            say(good ? "\nSpread as the weights say, and moved as predicted.\n" : "\nNot as predicted: see above.\n");
+            say(good ? "\nThe keys follow the weights and moved as predicted.\n" : "\nNot as predicted: see above.\n");
         }
         return good ? JumpMqCommand.OK : JumpMqCommand.NO;
     }
@@ -206,7 +195,7 @@ public final class DemoCommand implements Callable<Integer> {
                         verdict.statistic(),
                         verdict.degreesOfFreedom(),
                         verdict.pValue(),
-                        verdict.isUniform() ? "as even as chance allows" : "uneven"));
+                        verdict.isUniform() ? "uniform" : "not uniform"));
                 if (moves) {
                     say(String.format(
                             Locale.ROOT,
@@ -286,16 +275,17 @@ public final class DemoCommand implements Callable<Integer> {
                 publishing.basicPublish(
                         exchange, "order-" + i, null, String.valueOf(i).getBytes(UTF_8));
                 if (i % BATCH == BATCH - 1) {
-                    publishing.waitForConfirmsOrDie(PATIENCE_MILLIS);
+                    publishing.waitForConfirmsOrDie(TIMEOUT_MILLIS);
                     if (System.nanoTime() - drawn > REDRAW_NANOS) {
                         drawn = System.nanoTime();
                         redraw();
                     }
                 }
             }
-            publishing.waitForConfirmsOrDie(PATIENCE_MILLIS);
-            if (!arrivals.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
-                throw new IOException(arrivals.getCount() + " messages never came back");
+            publishing.waitForConfirmsOrDie(TIMEOUT_MILLIS);
+            if (!arrivals.await(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
+                throw new IOException(arrivals.getCount() + " published messages were not delivered within "
+                        + TIMEOUT_MILLIS / 1000 + " s");
             }
             redraw();
             if (!console.progress()) {

@@ -35,7 +35,7 @@ final class DistinctKeys {
             return false;
         }
         if (++size > MAX) {
-            throw new UsageException("more than " + MAX + " different keys: test a sample of them");
+            throw new UsageException("more than " + MAX + " distinct keys; test a sample instead");
         }
         if (size > places.length / 4 * 3) {
             long[] larger = new long[places.length * 2];

@@ -18,19 +18,19 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** The root of all commands. */
 @Command(
         name = "jumpmq",
-        description = "A RabbitMQ-compatible message broker around a consistent-hash exchange.",
+        description = "A RabbitMQ-compatible message broker built around a consistent-hash exchange.",
         mixinStandardHelpOptions = true,
         versionProvider = JumpMqCommand.Version.class,
         synopsisSubcommandLabel = "COMMAND",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:done",
-            "1:done, and the answer is no (see the command)",
-            "2:wrong usage or input",
-            "3:the broker cannot be reached, or has refused",
-            "70:a defect of JumpMQ",
-            "'server' and 'ctl' have codes of their own: see there"
-        })
+            "0:success",
+            "1:the check failed (see the command's help)",
+            "2:invalid usage or input",
+            "3:the broker is unreachable or refused the request",
+            "70:internal error"
+        },
+        footer = "%n'server' and 'ctl' have their own exit codes; see their help.")
 public final class JumpMqCommand {
     static final int OK = 0;
     static final int NO = 1;
@@ -108,8 +108,10 @@ public final class JumpMqCommand {
         CommandLine completion = new CommandLine(new AutoComplete.GenerateCompletion());
         completion
                 .getCommandSpec()
+                .name("completion")
                 .usageMessage()
-                .description("Prints a completion script: source <(jumpmq completion)");
+                .description(
+                        "Prints a completion script for bash and zsh.", "Load it with: source <(jumpmq completion)");
         return completion;
     }
 
@@ -148,7 +150,7 @@ public final class JumpMqCommand {
         } else if (exception.getArgSpec() == null && exception.getValue() != null) {
             return unknownCommand(exception.getValue(), command); // That 'help' was asked for.
         }
-        return String.valueOf(exception.getMessage()).lines().findFirst().orElse("wrong usage");
+        return String.valueOf(exception.getMessage()).lines().findFirst().orElse("invalid usage");
     }
 
     private static String unknownCommand(String word, CommandSpec command) {

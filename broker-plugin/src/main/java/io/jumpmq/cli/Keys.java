@@ -41,7 +41,7 @@ final class Keys {
         try {
             TextStream.forEachLine(in, lines);
         } catch (TextException e) {
-            throw new UsageException("cannot read the keys, one a line: " + e.getMessage());
+            throw new UsageException("cannot read the keys (one per line): " + e.getMessage());
         }
         lines.end();
         return lines.firstLines.entrySet().stream()
@@ -106,8 +106,8 @@ final class Keys {
             boolean ascii = true;
             for (int i = offset; i < offset + length; i++) {
                 if (bytes[i] == 0) {
-                    throw new UsageException("a key with a zero byte in line " + line
-                            + ": binary keys are given in hexadecimal, with --hex");
+                    throw new UsageException("the key in line " + line
+                            + " contains a zero byte; pass binary keys in hexadecimal with --hex");
                 }
                 ascii &= bytes[i] > 0;
             }

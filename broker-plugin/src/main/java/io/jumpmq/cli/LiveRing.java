@@ -110,11 +110,11 @@ final class LiveRing {
         JsonNode told = get(
                 "queue", queue, ManagementClient.path("queues", vhost, queue) + "?columns=messages,state,node,move");
         if (told.path("state").asText().equals("down")) {
-            throw new RefusedException("nobody knows what queue '" + queue + "' has, for its node "
-                    + told.path("node").asText() + " is down: try again when it is back");
+            throw new RefusedException("cannot count the messages of queue '" + queue + "': its node "
+                    + told.path("node").asText() + " is down; retry when it is running");
         } else if (told.path("move").isObject()) {
             throw new RefusedException(
-                    "queue '" + queue + "' is moving: try again when 'jumpmq cluster status' no longer lists it");
+                    "queue '" + queue + "' is moving; retry when 'jumpmq cluster status' no longer lists it");
         }
         return told.path("messages").asLong();
     }

@@ -4,12 +4,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
+import com.rabbitmq.client.ShutdownSignalException;
 import io.jumpmq.ring.Ring;
 import java.io.IOException;
-import java.net.URISyntaxException;
-import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -27,14 +25,14 @@ import picocli.CommandLine.Option;
  * what each queue has got, test that against the weights, tidy up.
  */
 final class LiveUniformity {
-    private static final String DEFAULT_URI = "amqp://guest:guest@localhost:5672";
     private static final int CONFIRM_EVERY = 10_000;
     private static final long CONFIRM_MILLIS = 60_000;
 
     @Option(
             names = "--uri",
             paramLabel = "URI",
-            description = "The broker. Default: JUMPMQ_AMQP_URI, else " + DEFAULT_URI + ". JumpMQ, RabbitMQ, …")
+            description = "The AMQP URI of a JumpMQ or RabbitMQ broker. Default: JUMPMQ_AMQP_URI, else "
+                    + AmqpEndpoint.DEFAULT_URI + ".")
     private @Nullable String uri;
 
     @Option(
@@ -43,24 +41,27 @@ final class LiveUniformity {
             description = "Test an x-consistent-hash exchange of a running broker, rather than keys from a file.")
     private @Nullable String exchange;
 
-    @Option(names = "--queues", paramLabel = "NAME=WEIGHT", split = ",", description = "Its queues and their weights.")
+    @Option(
+            names = "--queues",
+            paramLabel = "NAME=WEIGHT",
+            split = ",",
+            description = "The exchange's queues and their weights.")
     private List<String> queues = List.of();
 
     @Option(
             names = "--load",
             paramLabel = "N",
             description =
-                    "Declare the exchange and the queues where they are missing, and publish N messages, each with a"
-                            + " random key of its own.")
+                    "Declare the exchange and the queues if they are missing, and publish N messages with distinct random keys.")
     private @Nullable Long load;
 
-    @Option(names = "--analyze", description = "Test what is in the queues. Done after --load in any case.")
+    @Option(names = "--analyze", description = "Test the message counts of the queues. Implied by --load.")
     private boolean analyze;
 
-    @Option(names = "--reset", description = "In the end delete the queues, and the exchange.")
+    @Option(names = "--reset", description = "Delete the queues and the exchange at the end.")
     private boolean reset;
 
-    @Option(names = "--seed", paramLabel = "N", description = "For the keys. Default: 1.")
+    @Option(names = "--seed", paramLabel = "N", description = "The seed of the random keys. Default: 1.")
     private long seed = 1;
 
     boolean isWanted() {
@@ -70,10 +71,11 @@ final class LiveUniformity {
     /** Carries out what is wanted; null: there is nothing to tell. */
     @Nullable Uniformity run(Console console, double alpha) {
         if (load == null && !analyze && !reset) {
-            throw new UsageException("say what to do with the exchange: --load N, --analyze, --reset");
+            throw new UsageException("--exchange requires --load N, --analyze or --reset");
         }
         Map<String, Integer> weights = weights();
-        try (Connection connection = factory().newConnection("jumpmq uniformity");
+        AmqpEndpoint broker = new AmqpEndpoint(uri());
+        try (Connection connection = broker.connect("jumpmq uniformity");
                 Channel channel = connection.createChannel()) {
             if (load != null) {
                 declare(channel, weights);
@@ -87,44 +89,23 @@ final class LiveUniformity {
                 channel.exchangeDelete(exchange);
             }
             return result;
-        } catch (IOException | TimeoutException e) {
-            throw new RefusedException(address() + ": " + reason(e) + " (--uri says which broker)");
+        } catch (IOException | TimeoutException | ShutdownSignalException e) {
+            throw broker.explain(e);
         }
-    }
-
-    /** The broker, without the password. */
-    private String address() {
-        return uri().replaceFirst("//.*@", "//");
     }
 
     private String uri() {
         String given = System.getenv("JUMPMQ_AMQP_URI");
-        return uri != null ? uri : given != null ? given : DEFAULT_URI;
-    }
-
-    private static String reason(Exception failure) {
-        Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-        return String.valueOf(cause.getMessage() == null ? cause : cause.getMessage());
-    }
-
-    private ConnectionFactory factory() {
-        ConnectionFactory factory = new ConnectionFactory();
-        factory.setAutomaticRecoveryEnabled(false);
-        try {
-            factory.setUri(uri());
-        } catch (URISyntaxException | GeneralSecurityException | IllegalArgumentException e) {
-            throw new UsageException("--uri must be like " + DEFAULT_URI);
-        }
-        return factory;
+        return uri != null ? uri : given != null ? given : AmqpEndpoint.DEFAULT_URI;
     }
 
     private Map<String, Integer> weights() {
         if (queues.isEmpty()) {
-            throw new UsageException("say which queues, and their weights: --queues q1=1,q2=2");
+            throw new UsageException("--exchange requires the queues and their weights, such as --queues q1=1,q2=2");
         }
         Map<String, Integer> weights = new LinkedHashMap<>(RingArguments.weights(queues));
         if (weights.containsValue(0)) {
-            throw new UsageException("a queue that is on the ring has a weight from 1 to " + Ring.MAX_WEIGHT);
+            throw new UsageException("each weight in --queues must be from 1 to " + Ring.MAX_WEIGHT);
         }
         return weights;
     }
@@ -136,7 +117,7 @@ final class LiveUniformity {
             channel.queueBind(queue.getKey(), exchange, Integer.toString(queue.getValue()));
             if (channel.messageCount(queue.getKey()) > 0) {
                 throw new UsageException(queue.getKey()
-                        + " is not empty: the count would be wrong. Use queues of their own," + " or --reset first");
+                        + " is not empty, which would distort the counts; use dedicated queues, or run --reset first");
             }
         }
     }

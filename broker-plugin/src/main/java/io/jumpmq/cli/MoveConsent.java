@@ -5,13 +5,13 @@ import picocli.CommandLine.Option;
 
 /** Whether keys may move. */
 final class MoveConsent {
-    @Option(names = "--yes", description = "Do not ask.")
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
     private boolean yes;
 
     @Option(
             names = "--ask-above",
             paramLabel = "PERCENT",
-            description = "Ask before more than this share of keys moves. Default: 10.")
+            description = "Ask for confirmation if more than this percentage of the keys would move. Default: 10.")
     private double askAbove = 10;
 
     /** Asks if it has to; without anybody to ask, it refuses. */
@@ -22,7 +22,7 @@ final class MoveConsent {
         String question = String.format(Locale.ROOT, "Move %.1f %% of all keys?", share * 100);
         if (!console.interactive()) {
             throw new UsageException(question + " That is more than " + askAbove
-                    + " %, and there is nobody to ask: say --yes, or raise --ask-above");
+                    + " %, and there is no terminal to confirm it; use --yes or raise --ask-above");
         }
         return console.confirms(question);
     }

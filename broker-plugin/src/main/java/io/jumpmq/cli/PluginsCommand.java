@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
         name = "plugins",
         description = {
             "Lists the plugins of a running node, as rabbitmq-plugins does.",
-            "A plugin is enabled by putting its jar into the server's --plugins-dir and starting again: see docs/plugins.md."
+            "To enable a plugin, put its jar into the server's --plugins-dir and restart the server. See docs/plugins.md."
         },
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
@@ -40,37 +40,41 @@ final class PluginsCommand {
     @Command(name = "list", description = "Lists plugins.", mixinStandardHelpOptions = true)
     @SuppressWarnings("UnusedVariable") // Options that scripts give and that change nothing here have to be taken.
     int list(
-            @Parameters(paramLabel = "PATTERN", arity = "0..1", defaultValue = ".*", description = "Found in the name.")
+            @Parameters(
+                            paramLabel = "PATTERN",
+                            arity = "0..1",
+                            defaultValue = ".*",
+                            description = "A regular expression to search for in plugin names.")
                     String pattern,
             @Option(
                             names = {"-E", "--enabled"},
-                            description = "Only those enabled explicitly: all are.")
+                            description = "No effect: all installed plugins are explicitly enabled.")
                     boolean explicit,
             @Option(
                             names = {"-e", "--implicitly-enabled"},
-                            description = "Those enabled explicitly or implicitly: all are.")
+                            description = "No effect: all installed plugins are enabled.")
                     boolean implicit,
             @Option(
                             names = {"-m", "--minimal"},
-                            description = "Only names.")
+                            description = "Print only the names.")
                     boolean minimal,
             @Option(
                             names = {"-v", "--verbose"},
-                            description = "All that is known.")
+                            description = "Print all details.")
                     boolean verbose,
             @Option(
                             names = {"-q", "--quiet"},
-                            description = "No banner.")
+                            description = "Omit the banner.")
                     boolean quiet,
             @Option(
                             names = {"-s", "--silent"},
-                            description = "No banner and no legend.")
+                            description = "Omit the banner and the legend.")
                     boolean silent,
             @Option(
                             names = "--formatter",
                             paramLabel = "FORMAT",
                             defaultValue = "table",
-                            description = "table (default) or json.")
+                            description = "Output format: table (default) or json.")
                     String formatter,
             @Mixin Connect connect) {
         if (!List.of("table", "json").contains(formatter)) {
@@ -100,10 +104,10 @@ final class PluginsCommand {
 
     @Command(
             name = "is_enabled",
-            description = "Asks whether plugins are there. Exit code 1: one is not.",
+            description = "Checks that plugins are enabled. Exits with 1 if one is not.",
             mixinStandardHelpOptions = true)
     int isEnabled(
-            @Parameters(paramLabel = "NAME", arity = "1..*", description = "Their names.") List<String> names,
+            @Parameters(paramLabel = "NAME", arity = "1..*", description = "The plugin names.") List<String> names,
             @Mixin Connect connect) {
         ManagementClient client = connect.client();
         String node = node(client);
@@ -121,7 +125,7 @@ final class PluginsCommand {
         try {
             return Pattern.compile(pattern);
         } catch (PatternSyntaxException e) {
-            throw new UsageException("'" + pattern + "' is no pattern: " + e.getDescription());
+            throw new UsageException("'" + pattern + "' is not a valid regular expression: " + e.getDescription());
         }
     }
 

@@ -56,7 +56,7 @@ final class ProcessArguments {
             return UTF_8.newDecoder().decode(ByteBuffer.wrap(argument)).toString();
         } catch (CharacterCodingException e) {
             throw new UsageException("the argument '" + new String(argument, UTF_8)
-                    + "' is not UTF-8: keys of other bytes are given in hexadecimal, with --hex");
+                    + "' is not UTF-8; pass binary keys in hexadecimal with --hex");
         }
     }
 }

@@ -19,14 +19,14 @@ final class RingArguments {
 
     static <T> T given(@Nullable T value) {
         if (value == null) {
-            throw new IllegalStateException("picocli lets no required argument be missing");
+            throw new IllegalStateException("a required argument is missing after parsing");
         }
         return value;
     }
 
     static String required(@Nullable String exchange) {
         if (exchange == null) {
-            throw new UsageException("say which ring: an exchange of a running broker, or a file with --file");
+            throw new UsageException("no ring given; name an exchange of a running broker, or a ring file with --file");
         }
         return exchange;
     }
@@ -63,11 +63,11 @@ final class RingArguments {
             }
             String name = text.substring(0, equals);
             if (name.getBytes(UTF_8).length > LONGEST_NAME) {
-                throw new UsageException(
-                        "a name has at most " + LONGEST_NAME + " bytes: " + name.substring(0, 40) + "…");
+                throw new UsageException("a destination name must not exceed " + LONGEST_NAME + " bytes: "
+                        + name.substring(0, 40) + "…");
             }
             if (wanted.put(name, weight(name, text.substring(equals + 1))) != null) {
-                throw new UsageException("two weights for " + name);
+                throw new UsageException("more than one weight given for " + name);
             }
         }
         return wanted;

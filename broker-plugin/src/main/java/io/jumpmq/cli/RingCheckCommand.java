@@ -17,15 +17,15 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "check",
         description = {
-            "Checks that a ring is sound. A file: its form, its limits, its digest; exits with 2 if not.",
-            "A running broker's: that its array has the digest that it tells, that the bindings have the weights that the array"
-                    + " has, and that all nodes of a cluster have the same array; exits with 1 if not."
+            "Checks that a ring is consistent.",
+            "For a file, checks the format, the limits and the digest, and exits with 2 on failure.",
+            "For an exchange, checks that the buckets match the reported digest and the binding weights, and that all nodes have the same buckets; exits with 1 on failure."
         },
         mixinStandardHelpOptions = true)
 final class RingCheckCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "EXCHANGE", description = "Of a running broker.")
+    @Parameters(index = "0", arity = "0..1", paramLabel = "EXCHANGE", description = "An exchange of a running broker.")
     private @Nullable String exchange;
 
     @Option(names = "--file", paramLabel = "RING", description = "A ring file.")
@@ -37,7 +37,7 @@ final class RingCheckCommand implements Callable<Integer> {
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
-            description = "text (default) or json: of a running broker's, per node.")
+            description = "Output format: text (default), or json with the result of each node for an exchange.")
     private Format format = Format.text;
 
     RingCheckCommand(Console console) {
@@ -70,7 +70,7 @@ final class RingCheckCommand implements Callable<Integer> {
             console.print(sound(ring.title(), state) + health.banner() + RingReport.nodes(nodes));
         } else {
             console.print(ring.title() + " is not sound: its bindings have the weights " + shown(bindings)
-                    + ", its array has " + shown(state.weights()) + "\n");
+                    + ", but its buckets have " + shown(state.weights()) + "\n");
         }
         return isSound && isSame ? JumpMqCommand.OK : JumpMqCommand.NO;
     }

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 /** {@code jumpmq ring …}: everything about rings. */
 @Command(
         name = "ring",
-        description = "Shows, plans and changes rings: who owns which share of all keys.",
+        description = "Inspects and changes the rings of consistent-hash exchanges.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
 final class RingCommands {

@@ -15,8 +15,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "diff",
         description = {
-            "Tells which share of all keys two rings route differently. Exits with 0 if none, else with 1.",
-            "A ring is a file, or with --exchange one of a running broker's exchanges."
+            "Shows the share of keys that two rings route differently. Exits with 1 if they differ.",
+            "Each ring is a ring file or, with --exchange, an exchange of a running broker."
         },
         mixinStandardHelpOptions = true)
 final class RingDiffCommand implements Callable<Integer> {
@@ -28,13 +28,13 @@ final class RingDiffCommand implements Callable<Integer> {
     @Option(
             names = "--exchange",
             paramLabel = "EXCHANGE",
-            description = "A running broker's; it comes before the files. May be given twice.")
+            description = "An exchange of a running broker. Exchanges are compared before files. May be given twice.")
     private List<String> exchanges = List.of();
 
     @Mixin
     private final BrokerOptions broker = new BrokerOptions();
 
-    @Option(names = "--format", paramLabel = "FORMAT", description = "text (default) or json.")
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
     private Format format = Format.text;
 
     RingDiffCommand(Console console) {
@@ -47,7 +47,7 @@ final class RingDiffCommand implements Callable<Integer> {
         exchanges.forEach(exchange -> rings.add(broker.ring(exchange).state()));
         files.forEach(file -> rings.add(RingFile.read(file)));
         if (rings.size() != 2) {
-            throw new UsageException("give two rings: files, or exchanges with --exchange");
+            throw new UsageException("exactly two rings are required: ring files, or exchanges with --exchange");
         }
         RingState<String> before = rings.get(0);
         RingState<String> after = rings.get(1);

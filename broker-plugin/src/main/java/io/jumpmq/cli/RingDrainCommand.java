@@ -17,8 +17,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "drain",
         description = {
-            "Takes a queue off the ring, so that it gets no more messages, and waits until it is empty.",
-            "Exits with 1 when it is not in time; it stays off the ring then."
+            "Removes a queue from the ring and waits until it is empty.",
+            "Exits with 1 on a timeout; the queue then stays off the ring."
         },
         mixinStandardHelpOptions = true)
 final class RingDrainCommand implements Callable<Integer> {
@@ -26,16 +26,16 @@ final class RingDrainCommand implements Callable<Integer> {
 
     private final Console console;
 
-    @Parameters(index = "0", paramLabel = "EXCHANGE")
+    @Parameters(index = "0", paramLabel = "EXCHANGE", description = "An exchange of a running broker.")
     private @Nullable String exchange;
 
-    @Parameters(index = "1", paramLabel = "QUEUE")
+    @Parameters(index = "1", paramLabel = "QUEUE", description = "The name of the queue.")
     private @Nullable String queue;
 
     @Option(names = "--delete", description = "Delete the queue when it is empty.")
     private boolean delete;
 
-    @Option(names = "--timeout", paramLabel = "SECONDS", description = "How long to wait. Default: for ever.")
+    @Option(names = "--timeout", paramLabel = "SECONDS", description = "How long to wait. Default: no limit.")
     private @Nullable Long timeout;
 
     @Mixin
@@ -61,7 +61,7 @@ final class RingDrainCommand implements Callable<Integer> {
                 return JumpMqCommand.NO;
             }
             ring.set(Map.of(name, 0), before.epoch());
-            console.print("Done: " + name + " is off the ring. Its messages are waited for.\n");
+            console.print("Done: " + name + " is off the ring. Waiting for consumers to empty it.\n");
         }
         console.flush(); // It may take long, and be broken off.
         long deadline = timeout == null ? Long.MAX_VALUE : System.nanoTime() + TimeUnit.SECONDS.toNanos(timeout);
@@ -70,7 +70,7 @@ final class RingDrainCommand implements Callable<Integer> {
             if (timeout != null && System.nanoTime() - deadline > 0) {
                 progress("");
                 console.complain(
-                        name + " still has " + left + " messages; it is off the ring and gets no more of them");
+                        name + " still has " + left + " messages; it is off the ring and receives no new ones");
                 return JumpMqCommand.NO;
             }
             progress(String.format(Locale.ROOT, "%,d messages left", left));
@@ -78,7 +78,7 @@ final class RingDrainCommand implements Callable<Integer> {
             left = ring.messages(name);
         }
         progress("");
-        console.print(name + " is empty" + (delete ? ", and deleted" : "") + "\n");
+        console.print(name + " is empty" + (delete ? " and was deleted" : "") + "\n");
         return JumpMqCommand.OK;
     }
 

@@ -11,15 +11,19 @@ import picocli.CommandLine.Parameters;
 /** {@code jumpmq ring export}: writes a running broker's ring to a file. */
 @Command(
         name = "export",
-        description = "Writes an exchange's ring to a file, bucket for bucket.",
+        description = "Writes the exact bucket assignment of an exchange to a ring file.",
         mixinStandardHelpOptions = true)
 final class RingExportCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(index = "0", paramLabel = "EXCHANGE")
+    @Parameters(index = "0", paramLabel = "EXCHANGE", description = "An exchange of a running broker.")
     private @Nullable String exchange;
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "RING", description = "The file. Default: standard output.")
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "RING",
+            description = "The ring file to write. Default: standard output.")
     private @Nullable Path file;
 
     @Mixin

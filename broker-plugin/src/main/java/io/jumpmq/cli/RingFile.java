@@ -59,7 +59,7 @@ final class RingFile {
         Path folder = absolute.getParent();
         try {
             if (folder == null || !Files.isDirectory(folder)) {
-                throw new UsageException("there is no folder " + folder);
+                throw new UsageException("directory " + folder + " does not exist");
             }
             Path temporary = Files.createTempFile(folder, file.getFileName() + ".", ".new");
             try {
@@ -138,8 +138,8 @@ final class RingFile {
             throw new IllegalArgumentException("it is not a JSON object");
         }
         document.fieldNames()
-                .forEachRemaining(
-                        name -> require(FIELDS.contains(name), "unknown field '" + name + "'; known are " + FIELDS));
+                .forEachRemaining(name ->
+                        require(FIELDS.contains(name), "unknown field '" + name + "'; valid fields are " + FIELDS));
         FIELDS.forEach(name -> require(document.has(name), "the field '" + name + "' is missing"));
         JsonNode version = document.get("version");
         require(
@@ -148,9 +148,9 @@ final class RingFile {
         JsonNode epoch = document.get("epoch");
         require(
                 epoch.canConvertToLong() && epoch.isIntegralNumber() && epoch.longValue() >= 0,
-                "epoch: " + epoch + " is not a whole number from 0 on");
+                "epoch: " + epoch + " is not a whole number of 0 or more");
         JsonNode algorithm = document.get("algorithm");
-        require(algorithm.isTextual(), "algorithm: " + algorithm + " is not a text");
+        require(algorithm.isTextual(), "algorithm: " + algorithm + " is not a string");
         JsonNode buckets = document.get("buckets");
         require(buckets.isArray(), "buckets: not an array");
         List<RingState.Run<String>> runs = new ArrayList<>(buckets.size());

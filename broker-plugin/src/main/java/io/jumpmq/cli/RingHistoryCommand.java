@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 /** {@code jumpmq ring history}: the last changes of a ring. */
 @Command(
         name = "history",
-        description = "Lists the last changes of an exchange's ring, and which share of keys each has moved.",
+        description = "Lists the recent changes of an exchange's ring and the share of keys that each moved.",
         mixinStandardHelpOptions = true)
 final class RingHistoryCommand implements Callable<Integer> {
     private static final DateTimeFormatter TIME =
@@ -25,10 +25,10 @@ final class RingHistoryCommand implements Callable<Integer> {
 
     private final Console console;
 
-    @Parameters(index = "0", paramLabel = "EXCHANGE")
+    @Parameters(index = "0", paramLabel = "EXCHANGE", description = "An exchange of a running broker.")
     private @Nullable String exchange;
 
-    @Option(names = "--format", paramLabel = "FORMAT", description = "text (default) or json.")
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
     private Format format = Format.text;
 
     @Mixin

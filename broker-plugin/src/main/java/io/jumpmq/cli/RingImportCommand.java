@@ -15,20 +15,20 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "import",
         description = {
-            "Makes an exchange's ring, and its bindings, what a file says, bucket for bucket.",
-            "Its queues have to be there. Asks before it moves more than a threshold."
+            "Replaces an exchange's ring and bindings with the exact contents of a ring file.",
+            "The queues must exist. Asks for confirmation if more keys would move than --ask-above allows."
         },
         mixinStandardHelpOptions = true)
 final class RingImportCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(index = "0", paramLabel = "EXCHANGE")
+    @Parameters(index = "0", paramLabel = "EXCHANGE", description = "An exchange of a running broker.")
     private @Nullable String exchange;
 
-    @Parameters(index = "1", paramLabel = "RING", description = "The file.")
+    @Parameters(index = "1", paramLabel = "RING", description = "The ring file to read.")
     private @Nullable Path file;
 
-    @Option(names = "--dry-run", description = "Only tell; change nothing.")
+    @Option(names = "--dry-run", description = "Show the effect without changing anything.")
     private boolean dryRun;
 
     @Mixin

@@ -23,37 +23,40 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "locate",
         description = {
-            "Prints each key's bucket and where it leads: key<TAB>bucket<TAB>destination. Of an exchange of a running broker,"
-                    + " or of a ring file; with --buckets only the bucket.",
-            "Keys are the arguments, as UTF-8, or without any the lines of standard input, taken as bytes. A carriage return"
-                    + " before the end of a line is dropped."
+            "Prints the bucket and the destination of each key.",
+            "Each line is key<TAB>bucket<TAB>destination, for an exchange of a running broker or a ring file. With --buckets there is no destination.",
+            "Keys are the arguments, in UTF-8. Without any, each line of standard input is a key, read as bytes without a trailing carriage return."
         },
         mixinStandardHelpOptions = true)
 final class RingLocateCommand implements Callable<Integer> {
     private final Console console;
 
-    @Option(names = "--algorithm", paramLabel = "NAME", description = "jump (default), jump-back or rabbitmq.")
+    @Option(
+            names = "--algorithm",
+            paramLabel = "NAME",
+            description = "The hash algorithm: jump (default), jump-back or rabbitmq.")
     private @Nullable String algorithm;
 
-    @Option(names = "--buckets", paramLabel = "N", description = "How many buckets there are, in place of EXCHANGE.")
+    @Option(names = "--buckets", paramLabel = "N", description = "The number of buckets, instead of EXCHANGE.")
     private @Nullable Long buckets;
 
-    @Option(names = "--file", paramLabel = "RING", description = "A ring file, in place of EXCHANGE.")
+    @Option(names = "--file", paramLabel = "RING", description = "A ring file, instead of EXCHANGE.")
     private @Nullable Path file;
 
-    @Option(names = "--exchange", paramLabel = "EXCHANGE", description = "The exchange; all arguments are keys then.")
+    @Option(names = "--exchange", paramLabel = "EXCHANGE", description = "The exchange. All arguments are then keys.")
     private @Nullable String exchange;
 
     @Mixin
     private final BrokerOptions broker = new BrokerOptions();
 
-    @Option(names = "--hex", description = "Keys are bytes in hexadecimal.")
+    @Option(names = "--hex", description = "Read keys as hexadecimal bytes.")
     private boolean hex;
 
     @Parameters(
             paramLabel = "EXCHANGE KEY",
             arity = "0..*",
-            description = "An exchange of a running broker, unless an option says which ring, and keys.")
+            description =
+                    "An exchange of a running broker (omit it with --file, --buckets or --exchange), then the keys.")
     private List<String> arguments = List.of();
 
     RingLocateCommand(Console console) {
@@ -81,8 +84,8 @@ final class RingLocateCommand implements Callable<Integer> {
         if (algorithm != null || buckets != null || (file != null && exchange != null)) {
             throw new UsageException(
                     file != null && exchange != null
-                            ? "--file says it all: leave out --exchange"
-                            : "a ring says it all: leave out --algorithm and --buckets");
+                            ? "--file cannot be combined with --exchange"
+                            : "--algorithm and --buckets cannot be combined with an exchange or a ring file");
         }
         if (file != null) {
             return printer(file.toString(), RingFile.read(file), RingHealth.UNKNOWN);

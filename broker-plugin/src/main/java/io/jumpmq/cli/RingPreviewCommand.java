@@ -13,7 +13,8 @@ import picocli.CommandLine.Parameters;
 /** {@code jumpmq ring preview}: what other weights would move. */
 @Command(
         name = "preview",
-        description = "Tells which share of all keys other weights would move, from whom to whom. Changes nothing.",
+        description =
+                "Shows the share of keys that new weights would move, and between which destinations. Changes nothing.",
         mixinStandardHelpOptions = true)
 final class RingPreviewCommand implements Callable<Integer> {
     private final Console console;
@@ -21,22 +22,20 @@ final class RingPreviewCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "EXCHANGE NAME=WEIGHT",
             arity = "0..*",
-            description = "An exchange of a running broker, and its queues' new weights, 0 to take one off the ring.")
+            description =
+                    "An exchange of a running broker, then the new weights. Weight 0 removes a destination from the ring.")
     private List<String> arguments = List.of();
 
-    @Option(names = "--file", paramLabel = "RING", description = "A ring file, in place of EXCHANGE.")
+    @Option(names = "--file", paramLabel = "RING", description = "A ring file, instead of EXCHANGE.")
     private @Nullable Path file;
 
-    @Option(
-            names = "--set",
-            paramLabel = "NAME=WEIGHT",
-            description = "A destination's new weight. May be given often.")
+    @Option(names = "--set", paramLabel = "NAME=WEIGHT", description = "A destination's new weight. May be repeated.")
     private List<String> weights = List.of();
 
     @Mixin
     private final BrokerOptions broker = new BrokerOptions();
 
-    @Option(names = "--format", paramLabel = "FORMAT", description = "text (default) or json.")
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
     private Format format = Format.text;
 
     RingPreviewCommand(Console console) {

@@ -86,7 +86,7 @@ final class RingReport {
         }
         text.append(String.format(
                 Locale.ROOT,
-                "keys          about %,d different ones, %,d of them sampled%n",
+                "keys          about %,d distinct, %,d of them sampled%n",
                 uniformity.path("distinct_keys").asLong(),
                 uniformity.path("sampled_keys").asLong()));
         if (uniformity.path("p_value").isNumber()) {
@@ -162,14 +162,14 @@ final class RingReport {
             return Json.pretty(json);
         }
         String each = nodes(nodes);
-        return plan(title, plan) + (each.isEmpty() ? "" : "\nThe ring as it is now\n" + each);
+        return plan(title, plan) + (each.isEmpty() ? "" : "\nCurrent ring\n" + each);
     }
 
     static String difference(RingChange<String> change) {
         RingState<String> before = change.before();
         RingState<String> after = change.after();
         if (RingFile.digest(before).equals(RingFile.digest(after))) {
-            return "Both rings route every key alike (digest " + RingFile.digest(before) + ").\n";
+            return "Both rings route every key identically (digest " + RingFile.digest(before) + ").\n";
         }
         return comparison(before, after) + movement(change);
     }
@@ -336,7 +336,7 @@ final class RingReport {
         if (flows.size() > shown.size()) {
             text.append("and ")
                     .append(flows.size() - shown.size())
-                    .append(" smaller flows (--format json has them all)\n");
+                    .append(" smaller flows (--format json lists all)\n");
         }
         return text.toString();
     }

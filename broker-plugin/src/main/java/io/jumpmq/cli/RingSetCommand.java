@@ -17,30 +17,30 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "set",
         description = {
-            "Changes weights, moving as few keys as possible, and tells which share moves: of a running broker's"
-                    + " exchange, in one step, or in a file, which is made when it is missing.",
-            "Asks before it moves more than a threshold in a running broker."
+            "Changes weights, moving as few keys as possible, and shows the share that moves.",
+            "An exchange of a running broker changes atomically. A ring file is created if it is missing.",
+            "For an exchange, asks for confirmation if more keys would move than --ask-above allows."
         },
         mixinStandardHelpOptions = true)
 final class RingSetCommand implements Callable<Integer> {
     private final Console console;
 
-    @Option(names = "--file", paramLabel = "RING", description = "A ring file, in place of EXCHANGE.")
+    @Option(names = "--file", paramLabel = "RING", description = "A ring file, instead of EXCHANGE.")
     private @Nullable Path file;
 
     @Option(
             names = "--algorithm",
             paramLabel = "NAME",
-            description = "For a new file: jump (default), jump-back or rabbitmq.")
+            description = "The hash algorithm of a new ring file: jump (default), jump-back or rabbitmq.")
     private @Nullable String algorithm;
 
-    @Option(names = "--dry-run", description = "Only tell; change nothing.")
+    @Option(names = "--dry-run", description = "Show the effect without changing anything.")
     private boolean dryRun;
 
     @Option(
             names = "--if-epoch",
             paramLabel = "N",
-            description = "Only while the ring has this epoch. Without it: the epoch that the prediction is for.")
+            description = "Apply the change only if the ring is at this epoch. Default: the epoch of the preview.")
     private @Nullable Long ifEpoch;
 
     @Mixin
@@ -49,14 +49,14 @@ final class RingSetCommand implements Callable<Integer> {
     @Mixin
     private final BrokerOptions broker = new BrokerOptions();
 
-    @Option(names = "--format", paramLabel = "FORMAT", description = "text (default) or json.")
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
     private Format format = Format.text;
 
     @Parameters(
             paramLabel = "EXCHANGE NAME=WEIGHT",
             arity = "1..*",
-            description = "An exchange of a running broker, unless --file is given, and its destinations' new weights;"
-                    + " 0 takes one off the ring.")
+            description =
+                    "An exchange of a running broker (omit it with --file), then the new weights. Weight 0 removes a destination from the ring.")
     private List<String> arguments = List.of();
 
     RingSetCommand(Console console) {
@@ -75,13 +75,13 @@ final class RingSetCommand implements Callable<Integer> {
             return JumpMqCommand.OK;
         }
         if (algorithm != null) {
-            throw new UsageException("an exchange's algorithm is set when it is declared: leave out --algorithm");
+            throw new UsageException("an exchange's algorithm is fixed when it is declared; omit --algorithm");
         }
         LiveRing ring = broker.ring(wanted.exchange());
         RingState<String> before = ring.state();
         if (ifEpoch != null && ifEpoch != before.epoch()) {
             throw new RefusedException("the ring of '" + wanted.exchange() + "' is at epoch " + before.epoch()
-                    + ", not " + ifEpoch + ": look at it again");
+                    + ", not " + ifEpoch + "; check it with 'jumpmq ring show' and retry");
         }
         RingPlan<String> plan = RingArguments.plan(before, wanted.weights());
         console.print(RingReport.plan(wanted.exchange(), plan, format));
@@ -105,8 +105,8 @@ final class RingSetCommand implements Callable<Integer> {
         }
         RingState<String> state = RingFile.read(path);
         if (algorithm != null && state.algorithm() != RingArguments.algorithm(algorithm)) {
-            throw new UsageException(path + " is a ring of '" + state.algorithm()
-                    + "': another algorithm would move nearly every key, so it takes a new file");
+            throw new UsageException(path + " uses the algorithm '" + state.algorithm()
+                    + "'; another algorithm would move nearly every key, so create a new file for it");
         }
         return state;
     }

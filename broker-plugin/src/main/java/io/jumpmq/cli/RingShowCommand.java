@@ -14,27 +14,29 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "show",
         description = {
-            "Shows each destination's share of a ring: of a running broker's exchange, or in a file.",
-            "For a running broker also the node, state, backlog and consumers of each destination, the share of keys that is"
+            "Shows each destination's share of the keys, for an exchange or a ring file.",
+            "For an exchange, also shows the node, state, backlog and consumers of each destination, the share of keys that is"
                     + " down, and the message counts of the whole cluster."
         },
         mixinStandardHelpOptions = true)
 final class RingShowCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "EXCHANGE", description = "Of a running broker.")
+    @Parameters(index = "0", arity = "0..1", paramLabel = "EXCHANGE", description = "An exchange of a running broker.")
     private @Nullable String exchange;
 
     @Option(names = "--file", paramLabel = "RING", description = "A ring file.")
     private @Nullable Path file;
 
-    @Option(names = "--observed", description = "Also the observed share of messages and keys of each destination.")
+    @Option(
+            names = "--observed",
+            description = "Also show the observed share of messages and keys of each destination.")
     private boolean observed;
 
     @Mixin
     private final BrokerOptions broker = new BrokerOptions();
 
-    @Option(names = "--format", paramLabel = "FORMAT", description = "text (default) or json.")
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
     private Format format = Format.text;
 
     RingShowCommand(Console console) {
@@ -45,7 +47,7 @@ final class RingShowCommand implements Callable<Integer> {
     public Integer call() {
         if (file != null) {
             if (exchange != null || observed) {
-                throw new UsageException("a file is no running broker: leave out --file, or EXCHANGE and --observed");
+                throw new UsageException("--file cannot be combined with EXCHANGE or --observed");
             }
             print(file.toString(), RingFile.read(file), RingHealth.UNKNOWN);
             return JumpMqCommand.OK;

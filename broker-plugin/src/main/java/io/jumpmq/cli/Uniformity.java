@@ -37,7 +37,7 @@ record Uniformity(
      */
     static Uniformity of(List<String> names, long[] counts, int[] weights, long repeated, double alpha) {
         if (names.size() < 2) {
-            throw new UsageException("one destination gets every key: there is nothing to test");
+            throw new UsageException("the test needs at least two destinations");
         }
         long keys = 0;
         long buckets = 0;
@@ -49,7 +49,7 @@ record Uniformity(
         }
         long needed = (long) Math.ceil(ChiSquared.MIN_EXPECTED * buckets / min);
         if (keys < needed) {
-            throw new UsageException("too few keys: " + keys + " different ones; this test needs " + needed
+            throw new UsageException("too few keys: " + keys + " distinct; this test needs " + needed
                     + ", so that every destination expects " + (int) ChiSquared.MIN_EXPECTED);
         }
         Destination[] destinations = new Destination[counts.length];

@@ -25,10 +25,10 @@ import picocli.CommandLine.Option;
 @Command(
         name = "uniformity",
         description = {
-            "Tests whether keys spread over destinations as their weights say: chi-squared over different keys, p-value,"
-                    + " effect size and a verdict.",
+            "Tests whether keys spread over destinations in proportion to their weights.",
+            "Runs a chi-squared test over the distinct keys, and reports the p-value, the effect size and a verdict.",
             "The keys come from a file, or, with --exchange, from messages in the queues of a running broker.",
-            "Exits with 0 if they do, with 1 if not, with 2 if that cannot be told."
+            "Exits with 0 if the distribution is uniform, 1 if it is not, and 2 if the test cannot be run."
         },
         mixinStandardHelpOptions = true)
 final class UniformityCommand implements Callable<Integer> {
@@ -40,37 +40,44 @@ final class UniformityCommand implements Callable<Integer> {
 
     private final Console console;
 
-    @Option(names = "--keys", paramLabel = "FILE", description = "One key a line; - for standard input.")
+    @Option(
+            names = "--keys",
+            paramLabel = "FILE",
+            description = "A file with one key per line, or - for standard input.")
     private @Nullable String keys;
 
-    @Option(names = "--algorithm", paramLabel = "NAME", description = "jump (default), jump-back or rabbitmq.")
+    @Option(
+            names = "--algorithm",
+            paramLabel = "NAME",
+            description = "The hash algorithm: jump (default), jump-back or rabbitmq.")
     private @Nullable String algorithm;
 
     @Option(names = "--weights", paramLabel = "W,W…", split = ",", description = "The destinations' weights.")
     private @Nullable List<String> weights;
 
-    @Option(names = "--buckets", paramLabel = "N", description = "N destinations of weight 1.")
+    @Option(names = "--buckets", paramLabel = "N", description = "Use N destinations of weight 1.")
     private @Nullable Long buckets;
 
-    @Option(names = "--file", paramLabel = "RING", description = "A ring file, in place of algorithm and weights.")
+    @Option(names = "--file", paramLabel = "RING", description = "A ring file, instead of --algorithm and --weights.")
     private @Nullable Path file;
 
-    @Option(names = "--hex", description = "Keys are bytes in hexadecimal.")
+    @Option(names = "--hex", description = "Read keys as hexadecimal bytes.")
     private boolean hex;
 
     @Option(
             names = "--alpha",
             paramLabel = "LEVEL",
-            description = "How small a p-value is a no; an even spread is called uneven that often. Default: 0.001.")
+            description =
+                    "The significance level: the probability that a uniform distribution fails the test. Default: 0.001.")
     private double alpha = DEFAULT_ALPHA;
 
-    @Option(names = "--format", paramLabel = "FORMAT", description = "text (default) or json.")
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
     private Format format = Format.text;
 
-    @Option(names = "--junit", paramLabel = "FILE", description = "Also writes the outcome as JUnit XML.")
+    @Option(names = "--junit", paramLabel = "FILE", description = "Also write the result as JUnit XML.")
     private @Nullable Path junit;
 
-    @Option(names = "--svg", paramLabel = "FILE", description = "Also draws it.")
+    @Option(names = "--svg", paramLabel = "FILE", description = "Also write the result as an SVG chart.")
     private @Nullable Path svg;
 
     @Mixin
@@ -90,13 +97,13 @@ final class UniformityCommand implements Callable<Integer> {
         if (live.isWanted()) {
             if (keys != null || weights != null || buckets != null || file != null || algorithm != null) {
                 throw new UsageException(
-                        "--exchange tests a running broker: leave out the options for keys from a file");
+                        "--exchange tests a running broker and cannot be combined with the options for a key file");
             }
             Uniformity result = live.run(console, alpha);
             return result == null ? JumpMqCommand.OK : report(result);
         }
         if (keys == null) {
-            throw new UsageException("say which keys: --keys FILE, or --exchange NAME of a running broker");
+            throw new UsageException("no keys given; use --keys FILE, or --exchange NAME for a running broker");
         }
         return report(count(target()));
     }
@@ -119,11 +126,11 @@ final class UniformityCommand implements Callable<Integer> {
     private Target target() {
         int given = (weights == null ? 0 : 1) + (buckets == null ? 0 : 1) + (file == null ? 0 : 1);
         if (given != 1) {
-            throw new UsageException("say where the keys go, with one of --weights, --buckets and --file");
+            throw new UsageException("exactly one of --weights, --buckets and --file is required");
         }
         if (file != null) {
             if (algorithm != null) {
-                throw new UsageException("--file says the algorithm: leave out --algorithm");
+                throw new UsageException("--algorithm cannot be combined with --file, which names its own algorithm");
             }
             return ofRing(RingFile.read(file));
         }
@@ -160,7 +167,7 @@ final class UniformityCommand implements Callable<Integer> {
 
     private static int[] ones(long count) {
         if (count < 1 || count > MAX_DESTINATIONS) {
-            throw new UsageException("--buckets must be from 1 to " + MAX_DESTINATIONS + " here, not " + count);
+            throw new UsageException("--buckets must be from 1 to " + MAX_DESTINATIONS + ", not " + count);
         }
         int[] ones = new int[(int) count];
         Arrays.fill(ones, 1);
@@ -204,7 +211,7 @@ final class UniformityCommand implements Callable<Integer> {
         read(hex ? Keys.decodingHex(counter) : counter);
         progress.end();
         if (all[0] == 0) {
-            throw new UsageException("there are no keys");
+            throw new UsageException("the input contains no keys");
         }
         return Uniformity.of(target.names, counts, target.weights, all[0] - distinct.size(), alpha);
     }
@@ -232,7 +239,7 @@ final class UniformityCommand implements Callable<Integer> {
         if (file != null) {
             Path folder = file.toAbsolutePath().getParent();
             if (folder == null || !Files.isDirectory(folder)) {
-                throw new UsageException("there is no folder for " + file);
+                throw new UsageException("cannot write " + file + ": its directory does not exist");
             }
         }
     }

@@ -33,11 +33,9 @@ final class UniformityReport {
                             RingReport.bar(destination.observed() / max)));
         }
         if (result.destinations().size() > rows) {
-            text.append("and ")
-                    .append(result.destinations().size() - rows)
-                    .append(" more (--format json has them all)\n");
+            text.append("and ").append(result.destinations().size() - rows).append(" more (--format json lists all)\n");
         }
-        text.append(format("%nkeys          %,d different", result.keys()));
+        text.append(format("%nkeys          %,d distinct", result.keys()));
         text.append(result.repeated() == 0 ? "\n" : format(", %,d repeated and not counted%n", result.repeated()));
         text.append(
                 format("chi-squared   %.2f on %d degrees of freedom%n", result.statistic(), result.degreesOfFreedom()));

@@ -17,9 +17,9 @@ final class UsageException extends RuntimeException {
     /** Why a file could not be read or written, in words that name it. */
     static UsageException of(Path file, IOException failure) {
         if (failure instanceof NoSuchFileException) {
-            return new UsageException("there is no file " + file);
+            return new UsageException("file not found: " + file);
         } else if (failure instanceof AccessDeniedException) {
-            return new UsageException("no permission for " + file);
+            return new UsageException("permission denied: " + file);
         } else if (Files.isDirectory(file)) {
             return new UsageException(file + " is a directory");
         }

@@ -15,7 +15,7 @@ record WantedWeights(String exchange, List<String> weights) {
         }
         weights.addAll(more);
         if (weights.isEmpty()) {
-            throw new UsageException("say which weights: NAME=WEIGHT");
+            throw new UsageException("no weights given; add at least one NAME=WEIGHT");
         }
         return new WantedWeights(exchange, weights);
     }

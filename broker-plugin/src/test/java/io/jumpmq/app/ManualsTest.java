@@ -4,10 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,12 +62,8 @@ class ManualsTest {
     }
 
     @Test
-    void compressedPagesHaveTheSameText(@TempDir Path compressed) throws IOException {
-        Manuals.main(new String[] {"--gzip", compressed.toString()});
-
-        try (InputStream in = new GZIPInputStream(Files.newInputStream(compressed.resolve("man/man1/jumpmq.1.gz")))) {
-            assertThat(in).asString(UTF_8).isEqualTo(generated("man/man1/jumpmq.1"));
-        }
+    void everyCommandArgumentAndOptionIsDescribed() throws IOException {
+        assertThat(generated("cli-reference.md").lines()).noneMatch(row -> row.endsWith("|  |"));
     }
 
     @Test

@@ -112,7 +112,7 @@ class ManagementCommandsTest {
         Result missing = run("ring", "show", "nobody");
         assertThat(missing.code()).isEqualTo(3);
         assertThat(missing.err()).contains("there is no exchange 'nobody' in virtual host '/' at http://127.0.0.1:");
-        assertThat(run("ring", "show").err()).contains("say which ring");
+        assertThat(run("ring", "show").err()).contains("no ring given");
     }
 
     @Test
@@ -181,7 +181,7 @@ class ManagementCommandsTest {
         Path file = folder.resolve("orders.json");
         ok("ring", "export", "orders", file.toString());
         assertThat(ok("ring", "diff", "--exchange", "orders", file.toString()).out())
-                .contains("every key alike");
+                .contains("every key identically");
         assertThat(ok("ring", "check", "orders").out()).contains("orders is sound: 2 destinations, 4 buckets");
         ok("ring", "set", "orders", "q1=3", "q2=1", "--yes");
         assertThat(run("ring", "diff", "--exchange", "orders", file.toString()).code())
@@ -207,7 +207,7 @@ class ManagementCommandsTest {
             CompletableFuture<Result> drained =
                     CompletableFuture.supplyAsync(() -> ok("ring", "drain", "orders", "q2", "--delete"));
             channel.basicGet("q2", true);
-            assertThat(drained.get(Timeouts.SECONDS, TimeUnit.SECONDS).out()).contains("q2 is empty, and deleted");
+            assertThat(drained.get(Timeouts.SECONDS, TimeUnit.SECONDS).out()).contains("q2 is empty and was deleted");
         }
         assertThat(ok("ctl", "list_queues", "-q", "name").out()).doesNotContain("q2");
     }
@@ -258,10 +258,10 @@ class ManagementCommandsTest {
         };
         CommandLineRun nothing = CommandLineRun.of(experiment);
         assertThat(nothing.code()).isEqualTo(2);
-        assertThat(nothing.err()).contains("--load N, --analyze, --reset");
+        assertThat(nothing.err()).contains("--load N, --analyze or --reset");
         CommandLineRun loaded = CommandLineRun.of(with(experiment, "--load", "30000"));
         assertThat(loaded.code()).as(loaded.out() + loaded.err()).isZero();
-        assertThat(loaded.out()).contains("keys          30,000 different").contains("verdict       uniform");
+        assertThat(loaded.out()).contains("keys          30,000 distinct").contains("verdict       uniform");
         CommandLineRun again = CommandLineRun.of(with(experiment, "--load", "30000"));
         assertThat(again.code()).isEqualTo(2);
         assertThat(again.err()).contains("is not empty");
@@ -298,7 +298,7 @@ class ManagementCommandsTest {
         Result nowhere = CommandLineRunAt.of("http://127.0.0.1:1", "ring", "show", "orders");
         assertThat(nowhere.code()).isEqualTo(3);
         assertThat(nowhere.err())
-                .contains("nothing listens at http://127.0.0.1:1")
+                .contains("cannot connect to http://127.0.0.1:1: connection refused")
                 .contains("--uri");
         assertThat(CommandLineRunAt.of("nonsense", "ring", "show", "orders").code())
                 .isEqualTo(2);
@@ -504,7 +504,7 @@ class ManagementCommandsTest {
         assertThat(status.path("quorum").asBoolean()).isTrue();
         assertThat(status.path("nodes")).hasSize(1);
         assertThat(status.path("nodes").path(0).path("name")).isEqualTo(status.path("node"));
-        assertThat(ok("cluster", "status").out()).contains("changes can be agreed on");
+        assertThat(ok("cluster", "status").out()).contains("quorum is available");
         assertThat(run("cluster", "forget", "nobody").code()).isEqualTo(3);
         ok("ctl", "cluster_status");
     }
@@ -589,7 +589,7 @@ class ManagementCommandsTest {
                 .isEqualTo("name\tvalue\nlimits\t{\"a\":[1,\"x\"]}\n");
         Result noJson = run("ctl", "set_global_parameter", "limits", "text");
         assertThat(noJson.code()).isEqualTo(64);
-        assertThat(noJson.err()).contains("a text needs quotes of its own");
+        assertThat(noJson.err()).contains("a string needs its own double quotes");
         ok("ctl", "clear_global_parameter", "limits");
         assertThat(ok("ctl", "-q", "list_global_parameters").out()).isEmpty();
         Result missing = run("ctl", "clear_global_parameter", "limits");

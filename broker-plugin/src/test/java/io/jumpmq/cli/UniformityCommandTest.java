@@ -49,7 +49,7 @@ class UniformityCommandTest {
                 CommandLineRun.withInput(keys(100_000), "uniformity", "--keys", "-", "--weights", "1,1,2,2");
         assertThat(run.code()).isZero();
         assertThat(run.out())
-                .contains("100,000 different", "on 3 degrees of freedom", "verdict       uniform (p ≥ 0.001)");
+                .contains("100,000 distinct", "on 3 degrees of freedom", "verdict       uniform (p ≥ 0.001)");
     }
 
     @Test
@@ -123,19 +123,19 @@ class UniformityCommandTest {
 
     static Stream<List<String>> badUse() {
         return Stream.of(
-                List.of("there are no keys", "--keys", "EMPTY", "--weights", "1,1"),
-                List.of("a key with a zero byte", "--keys", "BINARY", "--weights", "1,1"),
-                List.of("there is no file", "--keys", "MISSING", "--weights", "1,1"),
+                List.of("contains no keys", "--keys", "EMPTY", "--weights", "1,1"),
+                List.of("contains a zero byte", "--keys", "BINARY", "--weights", "1,1"),
+                List.of("file not found", "--keys", "MISSING", "--weights", "1,1"),
                 List.of("is a directory", "--keys", "FOLDER", "--weights", "1,1"),
-                List.of("nothing to test", "--keys", "GOOD", "--weights", "1"),
+                List.of("at least two destinations", "--keys", "GOOD", "--weights", "1"),
                 List.of("not '0'", "--keys", "GOOD", "--weights", "1,0"),
                 List.of("not '-1'", "--keys", "GOOD", "--weights", "1,-1"),
                 List.of("not '10001'", "--keys", "GOOD", "--weights", "1,10001"),
                 List.of("not 'abc'", "--keys", "GOOD", "--weights", "1,abc"),
                 List.of("not ''", "--keys", "GOOD", "--weights", ""),
-                List.of("from 1 to 1000000 here, not 0", "--keys", "GOOD", "--buckets", "0"),
-                List.of("from 1 to 1000000 here, not 2147483648", "--keys", "GOOD", "--buckets", "2147483648"),
-                List.of("too few keys: 100 different ones; this test needs 500", "--keys", "GOOD", "--buckets", "100"),
+                List.of("from 1 to 1000000, not 0", "--keys", "GOOD", "--buckets", "0"),
+                List.of("from 1 to 1000000, not 2147483648", "--keys", "GOOD", "--buckets", "2147483648"),
+                List.of("too few keys: 100 distinct; this test needs 500", "--keys", "GOOD", "--buckets", "100"),
                 List.of("between 0 and 1, not 2.0", "--keys", "GOOD", "--buckets", "2", "--alpha", "2"),
                 List.of("between 0 and 1, not NaN", "--keys", "GOOD", "--buckets", "2", "--alpha", "NaN"),
                 List.of("'abc' is not a number", "--keys", "GOOD", "--buckets", "2", "--alpha", "abc"),
@@ -148,7 +148,7 @@ class UniformityCommandTest {
                         "2",
                         "--weights",
                         "1,1"),
-                List.of("there is no folder", "--keys", "GOOD", "--buckets", "2", "--svg", "MISSING/x.svg"));
+                List.of("does not exist", "--keys", "GOOD", "--buckets", "2", "--svg", "MISSING/x.svg"));
     }
 
     @ParameterizedTest

@@ -135,8 +135,8 @@ final class ClusterVerbs {
     private static void remove(CtlCommand ctl, String node) {
         ctl.banner("Removing node " + node + " from the cluster");
         JsonNode belongings = ctl.client().get(ManagementClient.path("cluster", "nodes", node, "belongings"));
-        tell(ctl, belongings.path("queues"), "goes with it");
-        tell(ctl, belongings.path("moving_queues"), "is moving, and loses the messages that are there");
+        tell(ctl, belongings.path("queues"), "will be deleted");
+        tell(ctl, belongings.path("moving_queues"), "is moving, and will lose the messages that are on that node");
         String note = belongings.path("voting_note").asText();
         if (!note.isEmpty()) {
             ctl.say("Afterwards: " + note);
@@ -161,7 +161,7 @@ final class ClusterVerbs {
         try {
             wanted = Integer.parseInt(arguments.get(0));
         } catch (NumberFormatException e) {
-            throw CtlException.usage("the count of nodes must be a number, not '" + arguments.get(0) + "'");
+            throw CtlException.usage("the node count must be a number, not '" + arguments.get(0) + "'");
         }
         ctl.banner("Will wait for at least " + wanted + " nodes to join the cluster of "
                 + ctl.client().base() + ". Timeout: " + ctl.timeoutSeconds + " seconds.");

@@ -22,20 +22,20 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "ctl",
         description = {
-            "The verbs of rabbitmqctl, rabbitmq-diagnostics and rabbitmq-upgrade, with their columns, formats and exit codes.",
-            "'jumpmq ctl help' lists them."
+            "Runs the verbs of rabbitmqctl, rabbitmq-diagnostics and rabbitmq-upgrade.",
+            "Columns, formats and exit codes follow RabbitMQ's. 'jumpmq ctl help' lists the verbs."
         },
         mixinStandardHelpOptions = true,
         exitCodeOnInvalidInput = CtlException.USAGE,
-        exitCodeListHeading = "%nExit codes, as rabbitmqctl's:%n",
+        exitCodeListHeading = "%nExit codes, as in rabbitmqctl:%n",
         exitCodeList = {
-            "0:done",
-            "64:wrong usage",
-            "65:no such thing",
+            "0:success",
+            "64:invalid usage",
+            "65:not found, or invalid data",
             "67:no such user",
-            "69:the broker cannot be reached, or has refused",
-            "70:it is there already, or the verb has no meaning here",
-            "75:not in time"
+            "69:the broker is unreachable or refused the request",
+            "70:already exists, or unsupported verb",
+            "75:timeout"
         })
 @SuppressWarnings("UnusedVariable") // Options that scripts give and that mean nothing here have to be taken.
 public final class CtlCommand implements Callable<Integer> {
@@ -48,10 +48,10 @@ public final class CtlCommand implements Callable<Integer> {
             paramLabel = "VERB",
             arity = "0..1",
             completionCandidates = Names.class,
-            description = "What to do.")
+            description = "The verb to run.")
     private @Nullable String verb;
 
-    @Parameters(index = "1..*", paramLabel = "ARGUMENT", description = "Names, columns, definitions: see 'ctl help'.")
+    @Parameters(index = "1..*", paramLabel = "ARGUMENT", description = "The verb's arguments; see 'jumpmq ctl help'.")
     private List<String> arguments = List.of();
 
     @Mixin
@@ -65,53 +65,63 @@ public final class CtlCommand implements Callable<Integer> {
             description = "The virtual host. Default: /.")
     String vhost = "/";
 
-    @Option(names = "--formatter", paramLabel = "FORMAT", description = "table (default), json, csv or pretty_table.")
+    @Option(
+            names = "--formatter",
+            paramLabel = "FORMAT",
+            description = "Output format: table (default), json, csv or pretty_table.")
     private String formatter = "table";
 
     @Option(
             names = {"-q", "--quiet"},
-            description = "No banners.")
+            description = "Omit banners.")
     private boolean quiet;
 
     @Option(
             names = {"-s", "--silent"},
-            description = "No banners and no header rows.")
+            description = "Omit banners and header rows.")
     private boolean silent;
 
-    @Option(names = "--no-table-headers", description = "No header rows.")
+    @Option(names = "--no-table-headers", description = "Omit header rows.")
     private boolean noTableHeaders;
 
     @Option(
             names = {"-t", "--timeout"},
             paramLabel = "SECONDS",
-            description = "How long the verbs wait that begin with await.")
+            description = "How long the await verbs wait. Default: 300.")
     long timeoutSeconds = 300;
 
     @Option(
             names = {"-n", "--node"},
             paramLabel = "NODE",
-            description = "--uri says which broker; naming another node of its cluster here is refused.")
+            description =
+                    "Accepted for compatibility; --uri selects the node. Naming another node of the cluster is an error.")
     private @Nullable String node;
 
     @Option(
             names = {"-l", "--longnames"},
-            description = "Has no meaning here.")
+            description = "Accepted for compatibility and ignored.")
     private boolean longNames;
 
-    @Option(names = "--priority", paramLabel = "N", description = "Of a policy. Default: 0.")
+    @Option(names = "--priority", paramLabel = "N", description = "The priority of a policy. Default: 0.")
     long priority;
 
     @Option(
             names = "--apply-to",
             paramLabel = "WHAT",
             description =
-                    "What a policy is for: all (default), queues, classic_queues, quorum_queues, streams or exchanges.")
+                    "What a policy applies to: all (default), queues, classic_queues, quorum_queues, streams or exchanges.")
     String applyTo = "all";
 
-    @Option(names = "--within", paramLabel = "N", description = "When a certificate expires at the latest. Default: 4.")
+    @Option(
+            names = "--within",
+            paramLabel = "N",
+            description = "For check_certificate_expiration: fail if a certificate expires within N units. Default: 4.")
     int within = 4;
 
-    @Option(names = "--unit", paramLabel = "UNIT", description = "Of --within: days, weeks (default), months or years.")
+    @Option(
+            names = "--unit",
+            paramLabel = "UNIT",
+            description = "The unit of --within: days, weeks (default), months or years.")
     String unit = "weeks";
 
     @Option(
@@ -124,22 +134,22 @@ public final class CtlCommand implements Callable<Integer> {
             description = "Delete a queue only if it has no consumers.")
     boolean ifUnused;
 
-    @Option(names = "--global", description = "Of all virtual hosts, or all users.")
+    @Option(names = "--global", description = "Apply the verb to all virtual hosts, or all users.")
     boolean global;
 
-    @Option(names = "--user", paramLabel = "NAME", description = "Whose limits. Default: guest.")
+    @Option(names = "--user", paramLabel = "NAME", description = "The user whose limits are listed. Default: guest.")
     String user = "guest";
 
-    @Option(names = "--limit", paramLabel = "N", description = "Close at most so many connections. Default: all.")
+    @Option(names = "--limit", paramLabel = "N", description = "Close at most N connections. Default: all.")
     int limit;
 
-    @Option(names = "--online", description = "Only queues whose home can be reached.")
+    @Option(names = "--online", description = "List only queues whose node is reachable.")
     boolean online;
 
-    @Option(names = "--offline", description = "Only queues that are down.")
+    @Option(names = "--offline", description = "List only queues that are down.")
     boolean offline;
 
-    @Option(names = "--local", description = "Only queues at home on the node that is asked.")
+    @Option(names = "--local", description = "List only queues hosted on the target node.")
     boolean local;
 
     /** The verbs, for completion. */
@@ -172,7 +182,7 @@ public final class CtlCommand implements Callable<Integer> {
                 throw new CtlException(
                         CtlException.USAGE,
                         "Command '" + verb + "' not found" + Suggestion.of(verb, Verbs.ALL.keySet())
-                                + " ('jumpmq ctl help' lists those there are)");
+                                + " ('jumpmq ctl help' lists the verbs)");
             }
             requireFormatter();
             known.requireArguments(arguments);
@@ -207,7 +217,7 @@ public final class CtlCommand implements Callable<Integer> {
         if (!node.equals(asked)
                 && cluster.path("nodes").findValuesAsText("name").contains(node)) {
             throw CtlException.usage(
-                    "this would go to node " + asked + ", not to " + node + ": name that one's HTTP API with --uri");
+                    "--uri points to node " + asked + ", not to " + node + "; set --uri to the HTTP API of " + node);
         }
     }
 

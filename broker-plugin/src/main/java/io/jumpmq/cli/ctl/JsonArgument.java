@@ -27,6 +27,6 @@ final class JsonArgument {
         } catch (JsonProcessingException e) {
             // Said below.
         }
-        throw CtlException.usage("this must be JSON, and is not (a text needs quotes of its own): " + text);
+        throw CtlException.usage("invalid JSON (a string needs its own double quotes): " + text);
     }
 }

@@ -59,7 +59,7 @@ final class LimitVerbs {
             if (!OF_USERS.contains(limit.getKey())) {
                 throw new CtlException(
                         CtlException.UNAVAILABLE,
-                        "Error:\nUnrecognised terms [" + limit.getKey() + "] in user-limits: known are "
+                        "Error:\nUnrecognised terms [" + limit.getKey() + "] in user-limits; valid limits are "
                                 + String.join(", ", OF_USERS));
             }
         });

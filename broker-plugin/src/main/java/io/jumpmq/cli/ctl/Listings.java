@@ -87,8 +87,8 @@ final class Listings {
                     .filter(column -> !columns.containsKey(column))
                     .toList();
             if (!unknown.isEmpty()) {
-                throw CtlException.usage("Info key(s) " + String.join(",", unknown) + " are not supported; known are "
-                        + String.join(", ", columns.keySet()));
+                throw CtlException.usage("Info key(s) " + String.join(",", unknown)
+                        + " are not supported; valid keys are " + String.join(", ", columns.keySet()));
             }
             return asked;
         }

@@ -53,7 +53,7 @@ final class NodeVerbs {
         } else if (arguments.get(0).equals(unit)) {
             return true;
         }
-        throw CtlException.usage("'" + arguments.get(0) + "' is not known here; " + unit + " is");
+        throw CtlException.usage("expected '" + unit + "' before the value, not '" + arguments.get(0) + "'");
     }
 
     private static void limitMemory(CtlCommand ctl, List<String> arguments) {

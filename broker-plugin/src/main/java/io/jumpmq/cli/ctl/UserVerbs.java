@@ -37,7 +37,7 @@ final class UserVerbs {
             }
             String line = TextStream.firstLine(ctl.console().in());
             if (line.isEmpty()) {
-                throw CtlException.usage("user needs a password: as an argument, or on standard input");
+                throw CtlException.usage("a password is required; pass it as an argument or on standard input");
             }
             return line;
         } catch (IOException e) {

@@ -38,7 +38,7 @@ final class Verbs {
         for (String verb : UNSUPPORTED) {
             all.put(verb, new Verb(verb, 0, ANY_NUMBER, (ctl, args) -> {
                 throw new CtlException(
-                        CtlException.SOFTWARE, "Error:\n'" + verb + "' has no meaning for JumpMQ" + instead(verb));
+                        CtlException.SOFTWARE, "Error:\n'" + verb + "' is not supported by JumpMQ" + instead(verb));
             }));
         }
         return all;

@@ -28,23 +28,27 @@ public final class Connect {
     @Option(
             names = "--uri",
             paramLabel = "URI",
-            description = "The management API. Default: JUMPMQ_URI, else http://localhost:15672.")
+            description = "The URL of the HTTP API. Default: JUMPMQ_URI, else http://localhost:15672.")
     private @Nullable String uri;
 
-    @Option(names = "--username", paramLabel = "NAME", description = "Default: JUMPMQ_USERNAME, else guest.")
+    @Option(
+            names = "--username",
+            paramLabel = "NAME",
+            description = "The user to log in as. Default: JUMPMQ_USERNAME, else guest.")
     private @Nullable String username;
 
     @Option(
             names = "--password-file",
             paramLabel = "FILE",
-            description = "Holds the password. Default: JUMPMQ_PASSWORD, else the one in ~/.jumpmqrc, else guest.")
+            description =
+                    "A file that contains the password. Default: JUMPMQ_PASSWORD, else the one in ~/.jumpmqrc, else guest.")
     private @Nullable Path passwordFile;
 
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
             description =
-                    "Authorities to trust with https, in PEM. Default: JUMPMQ_CACERT, else those that Java trusts.")
+                    "A PEM file with the CA certificates to trust for HTTPS. Default: JUMPMQ_CACERT, else Java's trust store.")
     private @Nullable Path authorities;
 
     /**
@@ -99,7 +103,7 @@ public final class Connect {
         } catch (URISyntaxException e) {
             // Said below, without what may be a password.
         }
-        throw new IllegalArgumentException("--uri must be like http://localhost:15672");
+        throw new IllegalArgumentException("--uri must be an HTTP or HTTPS URL such as http://localhost:15672");
     }
 
     private static URI withoutUser(URI uri) {
@@ -149,7 +153,7 @@ public final class Connect {
             Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(file);
             if (permissions.contains(PosixFilePermission.GROUP_READ)
                     || permissions.contains(PosixFilePermission.OTHERS_READ)) {
-                throw new IllegalArgumentException(file + " can be read by others: chmod 600 " + file);
+                throw new IllegalArgumentException(file + " is readable by other users; run: chmod 600 " + file);
             }
         } catch (UnsupportedOperationException | IOException e) {
             // Where there are no such permissions, there is nothing to check.

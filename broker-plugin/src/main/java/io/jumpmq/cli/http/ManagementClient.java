@@ -138,33 +138,34 @@ public final class ManagementClient {
             }
             return answer.length == 0 ? MissingNode.getInstance() : MAPPER.readTree(answer);
         } catch (ConnectException e) {
-            throw ManagementException.withoutAnswer("nothing listens at " + base
-                    + ": is the broker running, and is its management there? (--uri says" + " where to look)");
+            throw ManagementException.withoutAnswer("cannot connect to " + base
+                    + ": connection refused; start the broker, or set --uri to the address of its HTTP API");
         } catch (UnknownHostException e) {
-            throw ManagementException.withoutAnswer(
-                    "there is no host '" + base.getHost() + "' (--uri says where to look)");
+            throw ManagementException.withoutAnswer("unknown host '" + base.getHost() + "'; check --uri");
         } catch (SocketTimeoutException e) {
-            throw ManagementException.withoutAnswer(base + " does not answer");
+            throw ManagementException.withoutAnswer(
+                    "the request to " + base + " timed out; check the node and the network");
         } catch (SSLException e) {
             throw ManagementException.withoutAnswer(distrust(e));
         } catch (JsonProcessingException e) {
-            throw ManagementException.withoutAnswer(base + " is no management API: it does not answer in JSON");
+            throw ManagementException.withoutAnswer(
+                    base + " did not respond with JSON; set --uri to the address of the HTTP API");
         } catch (IOException e) {
             boolean isPlain = base.getScheme().equals("http");
             throw ManagementException.withoutAnswer(
-                    base + ": " + e.getMessage() + (isPlain ? " (is it a port with TLS? Then say https://)" : ""));
+                    base + ": " + e.getMessage() + (isPlain ? " (if the port uses TLS, use https://)" : ""));
         }
     }
 
     private String distrust(SSLException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertPathBuilderException || cause instanceof CertPathValidatorException) {
-                return base + " shows a certificate that is not trusted: " + cause.getMessage()
-                        + " (--cacert names the file of its authority)";
+                return base + " presented a certificate that is not trusted: " + cause.getMessage()
+                        + " (pass its CA certificate with --cacert)";
             }
         }
         return base + ": " + failure.getMessage()
-                + " (is it a port with TLS, and the host's name that of its certificate?)";
+                + " (check that the port uses TLS and that the host name matches the certificate)";
     }
 
     private String root() {
@@ -190,7 +191,7 @@ public final class ManagementClient {
                         ? "login refused for user '" + TextFile.visible(user)
                                 + "': check --username and the password (--password-file, or JUMPMQ_PASSWORD)"
                                 + passwordHint
-                        : "user '" + user + "' may not do this: " + reason;
+                        : "user '" + user + "' is not authorized: " + reason;
             case 404 ->
                 reason.isEmpty() || reason.equals("Not Found")
                         ? "not found: " + path.replaceFirst("^/api", "")

@@ -39,7 +39,7 @@ final class Trust {
         } catch (IOException e) {
             throw new IllegalArgumentException("--cacert " + file + " cannot be read", e);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no TLS", e);
+            throw new IllegalStateException("this Java runtime does not support TLS", e);
         }
     }
 
@@ -53,6 +53,6 @@ final class Trust {
         } catch (CertificateException e) {
             // Said below: what else it may be helps nobody.
         }
-        throw new IllegalArgumentException("--cacert " + file + " holds no certificates in PEM");
+        throw new IllegalArgumentException("--cacert " + file + " contains no PEM certificates");
     }
 }

@@ -104,9 +104,9 @@ final class Link implements Closeable {
     /** Throws when the broker closes the channel or the connection. */
     private static void refuse(Method method) throws IOException {
         if (method instanceof Method.ConnectionClose close) {
-            throw new IOException("the broker says: " + close.replyText());
+            throw new IOException("broker error: " + close.replyText());
         } else if (method instanceof Method.ChannelClose close) {
-            throw new IOException("the broker says: " + close.replyText());
+            throw new IOException("broker error: " + close.replyText());
         }
     }
 

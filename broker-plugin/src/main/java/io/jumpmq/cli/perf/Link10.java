@@ -64,7 +64,7 @@ final class Link10 implements Closeable {
         header();
         SaslOutcome outcome = await(FrameCodec.SASL, SaslOutcome.class);
         if (outcome.getCode() != SaslCode.OK) {
-            throw new IOException("the broker does not let user '" + target.user() + "' in");
+            throw new IOException("login refused for user '" + target.user() + "'; check the credentials in --uri");
         }
         out.writeLong(Amqp10.HEADER);
         Open open = new Open();
@@ -171,7 +171,7 @@ final class Link10 implements Closeable {
                 ? close.getError()
                 : body instanceof End end ? end.getError() : body instanceof Detach detach ? detach.getError() : null;
         if (error != null) {
-            throw new IOException("the broker says: " + error.getCondition() + " - " + error.getDescription());
+            throw new IOException("broker error: " + error.getCondition() + " - " + error.getDescription());
         }
     }
 

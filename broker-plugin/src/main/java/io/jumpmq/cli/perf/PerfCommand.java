@@ -27,18 +27,18 @@ import picocli.CommandLine.Option;
 @Command(
         name = "perf",
         description = {
-            "Loads an AMQP broker and tells rates and latencies; options are named as PerfTest's.",
-            "One publisher can send more than a million small messages a second."
+            "Generates load on an AMQP broker and reports rates and latencies.",
+            "The options have the same names as in RabbitMQ PerfTest."
         },
         mixinStandardHelpOptions = false,
         exitCodeListHeading = "%nExit codes:%n",
-        exitCodeList = {"0:done", "2:wrong usage", "3:the broker cannot be reached, or has refused"},
+        exitCodeList = {"0:success", "2:invalid usage", "3:the broker is unreachable or refused the request"},
         footer = {
             "",
             "Examples:",
-            "  jumpmq perf -x 1 -y 2 -z 10                 two consumers compete for one queue, ten seconds",
+            "  jumpmq perf -x 1 -y 2 -z 10                 # two consumers on one queue for 10 s",
             "  jumpmq perf -t x-consistent-hash --queue-pattern q-%%d --queue-pattern-to 48 -y 48 -K -s 1000",
-            "  jumpmq perf -c 100 -f persistent --durable -C 100000   confirmed and kept"
+            "  jumpmq perf -c 100 -f persistent --durable -C 100000   # persistent, with confirms"
         })
 public final class PerfCommand implements Callable<Integer> {
     private static final int STAMP_BYTES = Long.BYTES;
@@ -51,60 +51,60 @@ public final class PerfCommand implements Callable<Integer> {
 
     private final Console console;
 
-    @Option(names = "--help", usageHelp = true, description = "Shows this help.")
+    @Option(names = "--help", usageHelp = true, description = "Show this help message and exit.")
     @SuppressWarnings("UnusedVariable") // picocli acts on it.
     private boolean help;
 
     @Option(
             names = {"-h", "--uri"},
             paramLabel = "URI",
-            description = "The broker. Default: ${DEFAULT-VALUE}")
+            description = "The broker's AMQP URI. Default: ${DEFAULT-VALUE}")
     private String uri = "amqp://guest:guest@localhost:5672";
 
     @Option(
             names = "--amqp10",
             description =
-                    "Publishes and consumes over AMQP 1.0; what is declared is so over 0-9-1. A message has to fit one frame (128 kB by default).")
+                    "Publish and consume over AMQP 1.0; declarations still use 0-9-1. A message must fit into one frame (128 kB by default).")
     private boolean amqp10;
 
     @Option(
             names = {"-x", "--producers"},
             paramLabel = "N",
-            description = "Publishers. Default: ${DEFAULT-VALUE}")
+            description = "The number of publishers. Default: ${DEFAULT-VALUE}")
     private int producers = 1;
 
     @Option(
             names = {"-y", "--consumers"},
             paramLabel = "N",
-            description = "Consumers. Default: ${DEFAULT-VALUE}")
+            description = "The number of consumers. Default: ${DEFAULT-VALUE}")
     private int consumers = 1;
 
     @Option(
             names = {"-s", "--size"},
             paramLabel = "BYTES",
-            description = "Size of a body, at least 8. Default: 8")
+            description = "The message body size in bytes, at least 8. Default: 8")
     private int size = STAMP_BYTES;
 
     @Option(
             names = {"-q", "--qos"},
             paramLabel = "N",
-            description = "Prefetch; 0: unlimited. Default: 0")
+            description = "The consumer prefetch count; 0 is unlimited. Default: 0")
     private int qos;
 
     @Option(
             names = {"-a", "--autoack"},
-            description = "Consumers do not acknowledge.")
+            description = "Consume with automatic acknowledgement.")
     private boolean autoAck;
 
     @Option(
             names = {"-c", "--confirm"},
             paramLabel = "N",
-            description = "Publishers want confirms, and have at most N messages open.")
+            description = "Use publisher confirms, with at most N unconfirmed messages per publisher.")
     private int confirms;
 
     @Option(
             names = {"-p", "--predeclared"},
-            description = "Exchange, queues and bindings are there already.")
+            description = "Use the existing exchange, queues and bindings; declare nothing.")
     private boolean predeclared;
 
     @Option(
@@ -113,31 +113,40 @@ public final class PerfCommand implements Callable<Integer> {
             description = "The queue. Default: perf")
     private String queue = "perf";
 
-    @Option(names = "--queue-pattern", paramLabel = "FORMAT", description = "Several queues, such as 'q-%%d'.")
+    @Option(
+            names = "--queue-pattern",
+            paramLabel = "FORMAT",
+            description = "A name pattern for several queues, such as 'q-%%d'.")
     private @Nullable String queuePattern;
 
-    @Option(names = "--queue-pattern-from", paramLabel = "N", description = "The first of them. Default: 1")
+    @Option(
+            names = "--queue-pattern-from",
+            paramLabel = "N",
+            description = "The first number for --queue-pattern. Default: 1")
     private int queuesFrom = 1;
 
-    @Option(names = "--queue-pattern-to", paramLabel = "N", description = "The last of them. Default: 1")
+    @Option(
+            names = "--queue-pattern-to",
+            paramLabel = "N",
+            description = "The last number for --queue-pattern. Default: 1")
     private int queuesTo = 1;
 
     @Option(names = "--queue-args", split = ",", paramLabel = "KEY=VALUE", description = "Arguments of the queues.")
     private Map<String, String> queueArguments = new LinkedHashMap<>();
 
-    @Option(names = "--durable", description = "Exchange and queues are durable.")
+    @Option(names = "--durable", description = "Declare the exchange and the queues as durable.")
     private boolean durable;
 
     @Option(
             names = {"-e", "--exchange"},
             paramLabel = "NAME",
-            description = "The exchange. Default: the default one; perf with -t")
+            description = "The exchange. Default: the default exchange, or perf with -t")
     private @Nullable String exchange;
 
     @Option(
             names = {"-t", "--type"},
             paramLabel = "TYPE",
-            description = "Declares the exchange of this type.")
+            description = "Declare the exchange with this type.")
     private @Nullable String type;
 
     @Option(
@@ -148,50 +157,51 @@ public final class PerfCommand implements Callable<Integer> {
 
     @Option(
             names = {"-K", "--random-routing-key"},
-            description = "A new random key for each message.")
+            description = "Use a random routing key for each message.")
     private boolean randomKeys;
 
-    @Option(names = "--routing-key-cache-size", paramLabel = "N", description = "With -K: only so many different keys.")
+    @Option(names = "--routing-key-cache-size", paramLabel = "N", description = "With -K, the number of distinct keys.")
     private int distinctKeys;
 
     @Option(
             names = "--binding-key",
             paramLabel = "KEY",
-            description = "The queues' binding key; a weight with x-consistent-hash. Default: the routing key; 1")
+            description =
+                    "The queues' binding key, which is the weight for x-consistent-hash. Default: the routing key, or weight 1")
     private @Nullable String bindingKey;
 
     @Option(
             names = {"-f", "--flag"},
             split = ",",
             paramLabel = "FLAG",
-            description = "persistent, mandatory")
+            description = "A message flag: persistent or mandatory. May be repeated.")
     private List<String> flags = new ArrayList<>();
 
     @Option(
             names = {"-r", "--rate"},
             paramLabel = "N",
-            description = "Messages a second and publisher. Default: as many as possible")
+            description = "Messages per second for each publisher. Default: unlimited")
     private double rate;
 
     @Option(
             names = {"-z", "--time"},
             paramLabel = "SECONDS",
-            description = "How long. Default: until Ctrl-C, or -C or -D")
+            description = "The duration of the run. Default: until Ctrl-C, or until -C or -D is reached")
     private int seconds;
 
     @Option(
             names = {"-C", "--pmessages"},
             paramLabel = "N",
-            description = "Messages of each publisher.")
+            description = "The number of messages that each publisher sends.")
     private long publisherMessages;
 
     @Option(
             names = {"-D", "--cmessages"},
             paramLabel = "N",
-            description = "Ends when so many have been received in all.")
+            description = "Stop after the consumers have received this many messages in total.")
     private long consumerMessages;
 
-    @Option(names = "--format", paramLabel = "text|json", description = "How the result is written. Default: text")
+    @Option(names = "--format", paramLabel = "text|json", description = "Output format. Default: text")
     private String format = "text";
 
     public PerfCommand(Console console) {
@@ -215,7 +225,7 @@ public final class PerfCommand implements Callable<Integer> {
         try {
             return measure(target);
         } catch (ConnectException | UnresolvedAddressException e) {
-            return say(JumpMqCommand.REFUSED, "nobody answers at " + target + ": is the broker running?");
+            return say(JumpMqCommand.REFUSED, "cannot connect to " + target + "; start the broker, or check --uri");
         } catch (IOException e) {
             return say(JumpMqCommand.REFUSED, target + ": " + e.getMessage());
         }
@@ -228,15 +238,17 @@ public final class PerfCommand implements Callable<Integer> {
 
     private void check() {
         require(producers >= 0 && consumers >= 0 && producers + consumers > 0, "-x and -y must not both be 0");
-        require(producers <= 1000 && consumers <= 10_000, "at most 1000 publishers and 10000 consumers");
-        require(size >= STAMP_BYTES, "--size must be at least " + STAMP_BYTES + ": the time of sending is in it");
+        require(producers <= 1000 && consumers <= 10_000, "-x must be at most 1000, and -y at most 10000");
+        require(
+                size >= STAMP_BYTES,
+                "--size must be at least " + STAMP_BYTES + ", because the body carries a timestamp");
         require(size <= 16 << 20, "--size must be at most " + (16 << 20));
         require(confirms >= 0 && confirms <= 100_000, "--confirm must be from 1 to 100000");
         require(
                 rate >= 0 && seconds >= 0 && publisherMessages >= 0 && consumerMessages >= 0,
-                "no number may be negative");
+                "counts, rates and durations must not be negative");
         require(queuesTo >= queuesFrom && queuesFrom >= 0, "--queue-pattern-to must not be below --queue-pattern-from");
-        require(distinctKeys >= 0 && distinctKeys <= 10_000_000, "--routing-key-cache-size must be up to 10000000");
+        require(distinctKeys >= 0 && distinctKeys <= 10_000_000, "--routing-key-cache-size must be from 0 to 10000000");
         require(format.equals("text") || format.equals("json"), "--format must be text or json");
         flags.forEach(flag -> require(
                 flag.equals("persistent") || flag.equals("mandatory"), "--flag must be persistent or mandatory"));

@@ -7,6 +7,8 @@ import java.nio.charset.StandardCharsets;
 /** A broker to talk to, from a URI such as {@code amqp://user:password@host:5672/vhost}. */
 record Target(String host, int port, String user, String password, String vhost) {
     private static final int DEFAULT_PORT = 5672;
+    private static final String INVALID =
+            "--uri must be an AMQP URI without TLS, such as amqp://guest:guest@localhost:5672";
     private static final String GUEST = "guest";
 
     /**
@@ -19,10 +21,10 @@ record Target(String host, int port, String user, String password, String vhost)
         try {
             uri = URI.create(text);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("'" + text + "' is no URI such as amqp://guest:guest@localhost:5672", e);
+            throw new IllegalArgumentException(INVALID, e);
         }
         if (!"amqp".equals(uri.getScheme()) || uri.getHost() == null) {
-            throw new IllegalArgumentException("'" + text + "' is no URI such as amqp://guest:guest@localhost:5672");
+            throw new IllegalArgumentException(INVALID);
         }
         String[] login = uri.getRawUserInfo() == null
                 ? new String[] {GUEST, GUEST}

@@ -47,7 +47,7 @@ final class Wire implements Closeable {
         ByteBuffer room = in.nioBuffer(in.writerIndex(), in.writableBytes());
         int count = socket.read(room);
         if (count < 0) {
-            throw new EOFException("the broker has closed the connection");
+            throw new EOFException("the broker closed the connection");
         }
         in.writerIndex(in.writerIndex() + count);
     }

@@ -33,7 +33,7 @@ class DocumentedVerbsTest {
                 false);
         String[] line = {"ctl", verb, "--uri", "http://127.0.0.1:1", "--timeout", "0"};
         JumpMqCommand.run(console, List.of(new CtlCommand(console)), line);
-        return err.toString().contains("has no meaning for JumpMQ");
+        return err.toString().contains("is not supported by JumpMQ");
     }
 
     @Test

@@ -100,8 +100,8 @@ class ConnectTest {
     void aCertificateOfAnotherAuthorityIsNotTrusted() {
         assertThatThrownBy(() -> whoami(Map.of(), "--uri", uri(broker)))
                 .isInstanceOf(ManagementException.class)
-                .hasMessageStartingWith(uri(broker) + " shows a certificate that is not trusted")
-                .hasMessageEndingWith("(--cacert names the file of its authority)");
+                .hasMessageStartingWith(uri(broker) + " presented a certificate that is not trusted")
+                .hasMessageEndingWith("(pass its CA certificate with --cacert)");
         assertThatThrownBy(() -> whoami(
                         Map.of(),
                         "--uri",
@@ -121,7 +121,7 @@ class ConnectTest {
                         authority.certificate().toString()))
                 .isInstanceOf(ManagementException.class)
                 .hasMessageContaining("localhost")
-                .hasMessageContaining("the host's name");
+                .hasMessageContaining("the host name matches");
     }
 
     @Test
@@ -133,7 +133,7 @@ class ConnectTest {
             Path file = Files.writeString(directory.resolve("no.crt"), text);
             assertThatThrownBy(() -> whoami(Map.of(), "--uri", uri(broker), "--cacert", file.toString()))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessage("--cacert " + file + " holds no certificates in PEM");
+                    .hasMessage("--cacert " + file + " contains no PEM certificates");
         }
     }
 

@@ -1,0 +1,86 @@
+package io.jumpmq.cli;
+
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.URISyntaxException;
+import java.net.UnknownHostException;
+import java.security.GeneralSecurityException;
+import java.util.concurrent.TimeoutException;
+
+/** The AMQP URI of a broker: opens connections, and explains their failures without showing the password. */
+final class AmqpEndpoint {
+    static final String DEFAULT_URI = "amqp://guest:guest@localhost:5672";
+
+    /** For the TCP connection and for the handshake, unless the URI sets {@code connection_timeout}. */
+    private static final int TIMEOUT_MILLIS = 20_000;
+
+    private final ConnectionFactory factory = new ConnectionFactory();
+    private final String address;
+
+    AmqpEndpoint(String uri) {
+        address = uri.replaceFirst("//.*@", "//");
+        factory.setAutomaticRecoveryEnabled(false);
+        factory.setConnectionTimeout(TIMEOUT_MILLIS);
+        try {
+            factory.setUri(uri);
+        } catch (URISyntaxException | GeneralSecurityException | RuntimeException e) {
+            throw new UsageException("--uri must be an AMQP URI such as " + DEFAULT_URI);
+        }
+        int timeout = factory.getConnectionTimeout();
+        factory.setHandshakeTimeout(timeout > 0 ? timeout : TIMEOUT_MILLIS);
+    }
+
+    /** Opens a connection with this client-provided name. */
+    Connection connect(String name) throws IOException {
+        try {
+            return factory.newConnection(name);
+        } catch (TimeoutException e) {
+            throw handshakeTimeout();
+        } catch (IOException e) {
+            // The client has two timers for the handshake, and either can expire first.
+            if (rootCause(e) instanceof SocketTimeoutException) {
+                throw handshakeTimeout();
+            }
+            throw e;
+        }
+    }
+
+    private RefusedException handshakeTimeout() {
+        return new RefusedException("cannot connect to " + address
+                + ": timed out before the AMQP handshake completed; check that this is a reachable AMQP port and that"
+                + " the machine is not overloaded");
+    }
+
+    /** The error to report when connecting to the broker, or a later request, has failed. */
+    RefusedException explain(Exception failure) {
+        Throwable cause = rootCause(failure);
+        if (cause instanceof ConnectException) {
+            return new RefusedException(
+                    "cannot connect to " + address + ": connection refused; start the broker, or check --uri");
+        } else if (cause instanceof UnknownHostException) {
+            return new RefusedException("unknown host '" + factory.getHost() + "'; check --uri");
+        } else if (cause instanceof TimeoutException) {
+            return new RefusedException(
+                    address + ": timed out waiting for the broker; check its log, and its memory and disk alarms");
+        }
+        String reason = cause.getMessage() == null ? "the connection was closed" : cause.getMessage();
+        return new RefusedException(address + ": " + reason + " (check --uri and the broker's log)");
+    }
+
+    private static Throwable rootCause(Throwable failure) {
+        Throwable cause = failure;
+        while (cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return cause;
+    }
+
+    /** The URI without credentials. */
+    @Override
+    public String toString() {
+        return address;
+    }
+}

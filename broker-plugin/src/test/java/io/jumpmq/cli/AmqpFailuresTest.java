@@ -1,0 +1,113 @@
+package io.jumpmq.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.app.JumpMq;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The commands that use the AMQP client report its failures in one line, without the password. */
+class AmqpFailuresTest {
+    private static final String PASSWORD = "s3cret";
+    private static final String UNIFORMITY = "uniformity --exchange x --queues a=1,b=1 --analyze";
+
+    /** Completes TCP connections and never responds. */
+    @AutoClose
+    private final ServerSocket silent = new ServerSocket();
+
+    /** Holds a port without listening on it. */
+    @AutoClose
+    private final Socket refusing = new Socket();
+
+    private final StringWriter err = new StringWriter();
+
+    AmqpFailuresTest() throws IOException {}
+
+    @BeforeEach
+    void bind() throws IOException {
+        silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        refusing.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    }
+
+    private static String uri(int port) {
+        return "amqp://guest:" + PASSWORD + "@127.0.0.1:" + port;
+    }
+
+    private String silentUri() {
+        return uri(silent.getLocalPort()) + "?connection_timeout=100";
+    }
+
+    /** Runs a command for which the default broker is down and the embedded broker never responds. */
+    private int run(String line) {
+        Console console = new Console(
+                InputStream.nullInputStream(),
+                OutputStream.nullOutputStream(),
+                new PrintWriter(err, true),
+                false,
+                false);
+        DemoCommand.Embedded unresponsive = new DemoCommand.Embedded() {
+            @Override
+            public String uri() {
+                return silentUri();
+            }
+
+            @Override
+            public void close() {}
+        };
+        DemoCommand demo = new DemoCommand(console, () -> unresponsive, uri(refusing.getLocalPort()));
+        return JumpMqCommand.run(console, List.of(demo), line.split(" "));
+    }
+
+    private void assertFails(String line, int code, String text) {
+        assertThat(run(line)).as(err::toString).isEqualTo(code);
+        assertThat(err.toString()).contains(text).doesNotContain(PASSWORD).hasLineCount(1);
+    }
+
+    @Test
+    void theDemoReportsAHandshakeTimeoutOfItsEmbeddedBroker() {
+        assertFails("demo", JumpMqCommand.REFUSED, "timed out before the AMQP handshake completed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"demo", UNIFORMITY})
+    void handshakeTimeout(String command) {
+        assertFails(
+                command + " --uri " + silentUri(),
+                JumpMqCommand.REFUSED,
+                "timed out before the AMQP handshake completed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"demo", UNIFORMITY})
+    void connectionRefused(String command) {
+        assertFails(command + " --uri " + uri(refusing.getLocalPort()), JumpMqCommand.REFUSED, "connection refused");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"demo", UNIFORMITY})
+    void wrongPassword(String command) {
+        try (JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start()) {
+            assertFails(command + " --uri " + uri(broker.port()), JumpMqCommand.REFUSED, "ACCESS_REFUSED");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"demo", UNIFORMITY})
+    void invalidUri(String command) {
+        String uri = uri(refusing.getLocalPort()).replace("amqp:", "http:");
+        assertFails(command + " --uri " + uri, JumpMqCommand.USAGE, "--uri must be an AMQP URI");
+    }
+}
