@@ -2,15 +2,14 @@
 # JumpMQ beside RabbitMQ: each is started afresh for each round, and they take turns in going first. Figures go to standard error as they come; at the
 # end, a table of medians, with the least and the most. For Linux.
 #
-#   beside.sh speed [ROUNDS]     about 3 minutes a round
-#   beside.sh memory [ROUNDS]    about 4
-#   beside.sh idle [ROUNDS]      about 4
+#   RABBITMQ_HOME=DIRECTORY beside.sh throughput|latency|backlog|memory|idle [ROUNDS]
 case ${1:-} in
-    speed | memory | idle) ;;
-    *) echo "usage: $0 speed|memory|idle [ROUNDS]" >&2 && exit 2 ;;
+    throughput | latency | backlog | memory | idle) ;;
+    *) echo "usage: $0 throughput|latency|backlog|memory|idle [ROUNDS]" >&2 && exit 2 ;;
 esac
 . "$(dirname "$0")/brokers.sh"
 set -o pipefail
+version=$(rabbitmq_version)
 ulimit -n 16384
 seconds=5
 persistent=(-f persistent --durable)
@@ -47,16 +46,26 @@ measure() {
     done
 }
 
-speed() {
+warm_up() {
     ring "${persistent[@]}" -c 20 -q 100 -z 6
-    measure "ring, persistent" ring "${persistent[@]}" -c 1000 -q 500
-    measure "ring, persistent, at half that rate" ring "${persistent[@]}" -c 1000 -q 500 -r $(($(result sent) / seconds / 4))
-    measure "ring, persistent, 3,000/s" ring "${persistent[@]}" -c 200 -q 100 -r 1500
-    measure "one queue, persistent, 5,000/s" load "${persistent[@]}" -c 1000 -q 500 -r 5000
-    measure "ring, transient, 1,000/s" ring --durable -a -r 500
-    measure "no consumer, persistent, 5,000/s" load "${persistent[@]}" -c 1000 -y 0 -r 5000
-    measure "no consumer, persistent" load "${persistent[@]}" -c 1000 -y 0
-    measure "ring, transient" ring --durable -a
+}
+
+# The names say whether JumpMQ writes the messages: it skips persistent ones that a consumer acknowledges at once.
+throughput() {
+    warm_up
+    measure "ring, persistent (most never written)" ring "${persistent[@]}" -c 1000 -q 500
+    measure "ring, transient (never written)" ring --durable -a
+    measure "no consumer, persistent (all written)" load "${persistent[@]}" -c 1000 -y 0
+}
+
+latency() {
+    warm_up
+    ring "${persistent[@]}" -c 1000 -q 500 -z $seconds
+    measure "ring, persistent, half the full rate (most never written)" ring "${persistent[@]}" -c 1000 -q 500 -r $(($(result sent) / seconds / 4))
+    measure "ring, persistent, 3,000/s (most never written)" ring "${persistent[@]}" -c 200 -q 100 -r 1500
+    measure "one queue, persistent, 5,000/s (most never written)" load "${persistent[@]}" -c 1000 -q 500 -r 5000
+    measure "ring, transient, 1,000/s (never written)" ring --durable -a -r 500
+    measure "no consumer, persistent, 5,000/s (all written)" load "${persistent[@]}" -c 1000 -y 0 -r 5000
 }
 
 # resident [VmHWM]: in kB.
@@ -83,12 +92,17 @@ idle() (
         sleep 25
         note "$count idle connections more, kB each" "$(awk "BEGIN { print ($(resident) - $before) / $count }")"
     done
-    load -a -r 5000 -z 2
+    load --durable -a -r 5000 -z 2
     before=$(cpu $alone)
-    load -a -r 1000 -z 15
+    load --durable -a -r 1000 -z 15
     note "1,000/s beside them: CPU, ms a second" $((($(cpu $alone) - before) / 15))
     for part in p99 max; do note "1,000/s beside them: $part, µs" "$(result latency_us $part)"; done
 )
+
+backlog() {
+    load "${persistent[@]}" -y 0 -c 1000 -C 1000000
+    note "backlog of 1,000,000 (all written), MB" $(($(resident) / 1024))
+}
 
 memory() {
     ring "${persistent[@]}" -c 1000 -q 500 -z $seconds
@@ -96,8 +110,7 @@ memory() {
     note "ring at full rate, at most, MB" $(($(resident VmHWM) / 1024))
     sleep 60
     note "a minute later, MB" $(($(resident) / 1024))
-    load "${persistent[@]}" -y 0 -c 1000 -C 1000000
-    note "backlog of 1,000,000, MB" $(($(resident) / 1024))
+    backlog
     load --durable -x 0 -q 500 -D 1000000
     sleep 2
     note "2 s after it is drained, MB" $(($(resident) / 1024))
@@ -127,7 +140,7 @@ for _ in $(seq "${2:-5}"); do
     done
     order=("${order[1]}" "${order[0]}")
 done
-printf '| | RabbitMQ | JumpMQ | ratio |\n|---|---|---|---|\n'
+printf '| | RabbitMQ %s | JumpMQ | JumpMQ / RabbitMQ |\n|---|---|---|---|\n' "$version"
 awk -F '|' '!seen[$1]++ { print $1 }' "$folder/figures" | while read -r name; do
-    echo "$name|$(summary "$name" RabbitMQ)|$(summary "$name" JumpMQ)" | awk -F '|' '{ printf "| %s | %s | %s | %.2g |\n", $1, $2, $3, $3 / $2 }'
+    echo "$name|$(summary "$name" RabbitMQ)|$(summary "$name" JumpMQ)" | awk -F '|' '{ printf "| %s | %s | %s | %.3g |\n", $1, $2, $3, $3 / $2 }'
 done

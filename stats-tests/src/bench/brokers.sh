@@ -1,4 +1,5 @@
-# For the scripts beside it: nodes of JumpMQ, or with BROKER=rabbitmq of RabbitMQ as Debian installs it, on the same ports.
+# For the scripts beside it: nodes of JumpMQ, or with BROKER=rabbitmq of RabbitMQ 4, on the same ports.
+# RABBITMQ_HOME is the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH.
 BASE=${BASE:-27200}
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 JUMPMQ=${JUMPMQ:-$root/jumpmq}
@@ -21,7 +22,7 @@ cpu() {
 await_clients() {
     for _ in $(seq 60); do
         sleep 1
-        "$jumpmq" perf -h "$(uri "$1")" -u "ready-$1" -C 1 >/dev/null 2>&1 && return
+        "$jumpmq" perf -h "$(uri "$1")" -u "ready-$1" --durable -C 1 >/dev/null 2>&1 && return
     done
     cat "$folder/n$1.log" >&2
     exit 1
@@ -37,8 +38,19 @@ begin_alone() {
     await_clients $alone
 }
 
-# begin_rabbitmq NUMBER
+# Prints the version of the RabbitMQ in RABBITMQ_HOME, and fails unless it is 4 or newer.
+rabbitmq_version() {
+    for application in "${RABBITMQ_HOME:-}"/plugins/rabbit-[4-9].*; do
+        [ -e "$application" ] && [ -x "$RABBITMQ_HOME/sbin/rabbitmq-server" ] && echo "${application##*/rabbit-}" && return
+    done
+    echo "no RabbitMQ 4 in RABBITMQ_HOME='${RABBITMQ_HOME:-}': set it to the directory that holds RabbitMQ's sbin and plugins" >&2
+    return 2
+}
+
+# begin_rabbitmq NUMBER [SETTING]
 begin_rabbitmq() {
+    rabbitmq_version >/dev/null
+    printf '%s\n' 'distribution.listener.interface = 127.0.0.1' "${2:-}" >"$folder/rabbitmq.conf"
     export ERL_EPMD_PORT="$base" ERL_EPMD_ADDRESS=127.0.0.1
     if [ ! -f "$folder/ports.pid" ]; then
         epmd &
@@ -48,7 +60,7 @@ begin_rabbitmq() {
     HOME=$folder RABBITMQ_CONF_ENV_FILE=$folder/none RABBITMQ_CONFIG_FILE=$folder/rabbitmq.conf RABBITMQ_NODENAME=n$1@localhost \
         RABBITMQ_NODE_IP_ADDRESS=127.0.0.1 RABBITMQ_NODE_PORT=$((base + 10 * $1)) RABBITMQ_DIST_PORT=$((base + 10 * $1 + 3)) \
         RABBITMQ_MNESIA_BASE=$folder/n$1 RABBITMQ_LOG_BASE=$folder RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins \
-        RABBITMQ_PID_FILE=$folder/n$1.pid /usr/lib/rabbitmq/bin/rabbitmq-server >"$folder/n$1.log" 2>&1 </dev/null &
+        RABBITMQ_PID_FILE=$folder/n$1.pid "$RABBITMQ_HOME/sbin/rabbitmq-server" >"$folder/n$1.log" 2>&1 </dev/null &
     await_clients "$1"
 }
 
@@ -56,7 +68,6 @@ begin_three() {
     if is_jumpmq; then
         three
     else
-        echo 'cluster_formation.classic_config.nodes.1 = n1@localhost' >"$folder/rabbitmq.conf"
-        for number in 1 2 3; do begin_rabbitmq "$number"; done
+        for number in 1 2 3; do begin_rabbitmq "$number" 'cluster_formation.classic_config.nodes.1 = n1@localhost'; done
     fi
 }
