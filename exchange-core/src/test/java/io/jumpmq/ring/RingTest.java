@@ -173,7 +173,7 @@ class RingTest {
         for (int bucket : new int[] {-1, 3, Integer.MAX_VALUE}) {
             assertThatThrownBy(() -> ring.state().destinationAt(bucket))
                     .isInstanceOf(IndexOutOfBoundsException.class)
-                    .hasMessage("bucket " + bucket + " of 3");
+                    .hasMessage("bucket " + bucket + " is out of range: the ring has 3 buckets");
         }
     }
 
