@@ -137,7 +137,7 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
     static Kind<String> choice(String... words) {
         List<String> allowed = List.of(words);
         return new Kind<>(
-                "one of " + String.join(", ", allowed),
+                (words.length == 1 ? "" : "one of ") + String.join(", ", allowed),
                 text -> {
                     if (!allowed.contains(text)) {
                         throw new IllegalArgumentException(text);
