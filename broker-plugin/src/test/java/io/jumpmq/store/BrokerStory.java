@@ -9,7 +9,7 @@ import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Urgency;
+import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.ConfirmLedger;
 import io.jumpmq.simulation.PublishersOrder;
@@ -371,7 +371,7 @@ final class BrokerStory extends Story {
 
     private static List<Stored> content(MessageSegments log, long queue) {
         return new SlotReader(List.of(BasicFormat.INSTANCE))
-                .read(log.find(queue, 0, Urgency.ANY, Integer.MAX_VALUE, Integer.MAX_VALUE))
+                .read(log.find(queue, 0, Priorities.ALL, Integer.MAX_VALUE, Integer.MAX_VALUE))
                 .messages();
     }
 
