@@ -102,24 +102,24 @@ final class ClusterFormation {
             return Optional.of(
                     seeds.others().isEmpty()
                             ? noAddresses(discovery)
-                            : "waits for the node with the lowest address of " + discovery + " to found a cluster");
+                            : "waiting for the node with the lowest address in " + discovery + " to found a cluster");
         } else if (discovery.isDynamic() && seen < settings.expectedSize().orElse(1)) {
-            return Optional.of("sees " + seen + " of " + settings.expectedSize().orElse(1) + " nodes ("
+            return Optional.of("found " + seen + " of " + settings.expectedSize().orElse(1) + " nodes ("
                     + ClusterOptions.EXPECTED_SIZE.key() + ") in " + discovery
-                    + ", and founds a cluster once it sees all"
+                    + "; waiting for the others before founding a cluster"
                     + " (Kubernetes needs podManagementPolicy: Parallel and publishNotReadyAddresses: true)");
         } else if (seeds.others().size() - silent.size() < seeds.answersNeeded()) {
             return Optional.of(
-                    "waits for other nodes to answer before it founds a cluster (" + String.join("; ", silent) + ")");
+                    "waiting for other nodes to respond before founding a cluster (" + String.join("; ", silent) + ")");
         } else if (discovery.isDynamic() && settings.expectedSize().isEmpty() && unchangedMillis < SETTLE_MILLIS) {
-            return Optional.of("waits " + SETTLE_MILLIS / 1_000 + " s for more nodes to appear in " + discovery
-                    + " before it founds a cluster, because " + ClusterOptions.EXPECTED_SIZE.key() + " is not set");
+            return Optional.of("waiting " + SETTLE_MILLIS / 1_000 + " s for more nodes to appear in " + discovery
+                    + " before founding a cluster, because " + ClusterOptions.EXPECTED_SIZE.key() + " is not set");
         }
         return Optional.empty();
     }
 
     private static String noAddresses(Discovery discovery) {
-        return "waits for " + discovery + " to have addresses" + NOT_READY_PODS;
+        return "waiting for " + discovery + " to resolve to addresses" + NOT_READY_PODS;
     }
 
     private void warnIfUnsure(Discovery.Seeds seeds) {
@@ -136,14 +136,14 @@ final class ClusterFormation {
 
     /** Asks one node after the other until one admits this node, or its log tells which cluster it belongs to. */
     void join(Admission admission) throws IOException {
-        String answer = "no answer yet";
+        String answer = "no response yet";
         for (int attempt = 0; node.cluster() == null; attempt++) {
             List<InetSocketAddress> others = settings.discovery().lookUp().others();
             if (others.isEmpty()) {
                 report.at(noAddresses(settings.discovery()));
             } else {
                 InetSocketAddress contact = others.get(attempt % others.size());
-                report.at("asks " + Discovery.print(contact) + " to be let into its cluster (" + answer + ")");
+                report.at("joining the cluster of " + Discovery.print(contact) + " (" + answer + ")");
                 try {
                     CompletableFuture.anyOf(admission.ask(contact.getHostString(), contact.getPort()), givenUp)
                             .join();
@@ -159,7 +159,7 @@ final class ClusterFormation {
 
     void requireWanted() throws IOException {
         if (givenUp.isDone()) {
-            throw new IOException("the node is stopped before it has started");
+            throw new IOException("the node was stopped during startup");
         }
     }
 

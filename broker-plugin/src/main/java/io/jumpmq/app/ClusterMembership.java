@@ -142,7 +142,7 @@ final class ClusterMembership implements AutoCloseable {
             } else if (!settings.discovery().equals(ListDiscovery.ALONE)) {
                 formation.join(node::meet);
             }
-            report.at("waits for other nodes of its cluster");
+            report.at("waiting for the other cluster nodes");
             release(broker, isKnown ? PATIENCE_MILLIS : Long.MAX_VALUE);
         } else if (formation.isToFound()) {
             found(opened.store());
@@ -155,11 +155,10 @@ final class ClusterMembership implements AutoCloseable {
             }
         } else {
             if (Holdings.of(self.id(), broker.catalog()).hasData()) {
-                throw new IllegalArgumentException("the other nodes have a cluster already, and this one has data of"
-                        + " its own, which it would lose by joining: give it an empty --data-dir");
+                throw new IllegalArgumentException("the other nodes already form a cluster, and joining it would discard this node's data: use an empty --data-dir");
             }
             formation.join((host, port) -> node.join(host, port, opened.store()));
-            report.at("follows the cluster's log");
+            report.at("catching up with the cluster's log");
             release(broker, Long.MAX_VALUE);
         }
         formation.requireWanted();
@@ -169,8 +168,7 @@ final class ClusterMembership implements AutoCloseable {
     private void tellIfAlone() {
         if (!settings.discovery().mayFound() && node.admin().members().size() == 1) {
             LOG.warn(
-                    "This node is a cluster of its own, and stays so: {} is not asked to let it in. 'jumpmq cluster join HOST:PORT --discard'"
-                            + " gives up what it has and joins another cluster",
+                    "This node already forms its own cluster, so it does not join {}. To discard its data and join, run" + " 'jumpmq cluster join HOST:PORT --discard'",
                     settings.discovery());
         }
     }
@@ -178,7 +176,7 @@ final class ClusterMembership implements AutoCloseable {
     /** Tells, once, when the cluster goes on without this node. */
     void whenExcluded(Consumer<Throwable> listener) {
         whenExcludedFor(reason -> {
-            LOG.error("This node stops: {}", reason.getMessage());
+            LOG.error("Stopping this node: {}", reason.getMessage());
             listener.accept(reason);
         });
     }
@@ -227,7 +225,7 @@ final class ClusterMembership implements AutoCloseable {
             while (!isWithin(patienceMillis, released)) {
                 if (!links.isTakenForCopy()) {
                     LOG.warn(
-                            "Too few nodes of the cluster can be reached to agree on changes: this one serves by what it has, and goes on trying");
+                            "No quorum: too few cluster nodes are reachable. Serving from the local catalog and retrying;" + " declarations fail until a majority is back");
                     return;
                 }
             }
@@ -235,7 +233,7 @@ final class ClusterMembership implements AutoCloseable {
             throw new IOException(ClusterFormation.reason(e), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("the start was interrupted", e);
+            throw new IOException("startup was interrupted", e);
         }
     }
 
@@ -291,7 +289,7 @@ final class ClusterMembership implements AutoCloseable {
         try {
             node.admin().transferLeadership(successor).get(HANDOVER_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
-            LOG.info("No other node has taken over the lead in time: the others will choose one");
+            LOG.info("Leadership transfer timed out; the other nodes will elect a leader");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

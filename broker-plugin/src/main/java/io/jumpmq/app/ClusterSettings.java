@@ -79,8 +79,7 @@ record ClusterSettings(
         TlsFiles tls = usesTls ? attempt(problems, () -> tls(settings)) : null;
         Address port = settings.find(ClusterOptions.PORT).orElse(new Address("", DEFAULT_PORT));
         if (port.isNone() && !peerKeys.isEmpty()) {
-            problems.add("cluster.port = none, and this node is to join others: they have to reach it,"
-                    + " too, so give it a port, or take out what names the others");
+            problems.add("cluster.port = none, but this node is configured to join a cluster: set cluster.port, or remove the" + " peer discovery settings");
         }
         boolean isWanted = secrets.isSet() || usesTls || !peerKeys.isEmpty() || settings.isSet(ClusterOptions.PORT);
         if (problems.isEmpty() && (!isWanted || port.isNone())) {
@@ -141,10 +140,8 @@ record ClusterSettings(
             keys.add(0, ClusterOptions.PORT.key());
         }
         return new IllegalArgumentException(
-                "a node of a cluster has to prove that it belongs there: say --cluster-secret-file"
-                        + " FILE, with the same secret on all nodes (the first one makes it), or set cluster.ssl_options.certfile,"
-                        + " .keyfile and .cacertfile; or take out " + String.join(", ", keys)
-                        + " for a node on its own");
+                "cluster nodes must authenticate each other: pass --cluster-secret-file FILE with the same secret on" + " all nodes (the first node creates it), or set cluster.ssl_options.certfile, .keyfile and .cacertfile; or remove " + String.join(", ", keys)
+                        + " to run a standalone node");
     }
 
     private static Discovery discovery(
@@ -180,7 +177,7 @@ record ClusterSettings(
                 .map(Path::of)
                 .toList();
         if (given.size() < TLS_FILES.size()) {
-            throw new IllegalArgumentException("links between nodes with TLS need all of "
+            throw new IllegalArgumentException("inter-node TLS requires all of "
                     + String.join(", ", TLS_FILES.stream().map(Option::key).toList()));
         }
         return new TlsFiles(given.get(0), given.get(1), given.get(2));

@@ -42,7 +42,7 @@ final class ContactProbe implements LaneHandler {
             throw new IllegalArgumentException(
                     "cannot join " + contact.getHostString() + ":" + contact.getPort() + " ("
                             + Objects.requireNonNullElse(e.getCause(), e).getMessage()
-                            + "), and nothing was changed: name the cluster port of a running node that has the same secret or certificate authority",
+                            + "); nothing was changed. Specify the cluster port of a running node with the same secret or certificate authority",
                     e);
         }
     }

@@ -14,11 +14,11 @@ final class ExcludedException extends IOException {
 
     static ExcludedException forgotten() {
         return new ExcludedException(
-                "its cluster has forgotten this node: give it an empty --data-dir, and have it join again");
+                "this node was removed from its cluster (forgotten): start it with an empty --data-dir to join again");
     }
 
     static ExcludedException copy() {
         return new ExcludedException(
-                "this node is alive in another process, and this one has a copy of its data: give it an empty --data-dir, and have it join as a node of its own");
+                "another process is already running as this node, and this data directory is a copy of its data: use" + " an empty --data-dir to join as a new node");
     }
 }

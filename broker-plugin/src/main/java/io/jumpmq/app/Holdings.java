@@ -33,10 +33,9 @@ record Holdings(boolean hasData, boolean hasPeers) {
     void requireDispensable(boolean discard) {
         if (hasPeers) {
             throw new IllegalArgumentException(
-                    "this node belongs to a cluster of several nodes: 'jumpmq cluster leave' takes it out");
+                    "this node is already a member of a cluster with other nodes: run 'jumpmq cluster leave' first");
         } else if (hasData && !discard) {
-            throw new IllegalArgumentException("this node has data of its own, which it would lose by joining:"
-                    + " 'jumpmq cluster join HOST:PORT --discard' gives up its queues, messages and users");
+            throw new IllegalArgumentException("joining would discard this node's data: to delete its queues, messages and users and join, run" + " 'jumpmq cluster join HOST:PORT --discard'");
         }
     }
 }

@@ -104,7 +104,7 @@ public final class JumpMq implements AutoCloseable {
 
     private synchronized void serve(RunningBroker started) throws IOException {
         if (closed) {
-            throw new IOException("the broker has ended at its start: see its log");
+            throw new IOException("the broker failed during startup: see its log");
         }
         broker = started;
         if (!settings.http.isEmpty()) {
@@ -521,10 +521,10 @@ public final class JumpMq implements AutoCloseable {
         holdings.requireDispensable(discard);
         NodeId other = ContactProbe.authenticate(joining, settings.nodeName);
         if (running != null && other.equals(running.node().cluster().self())) {
-            throw new IllegalArgumentException(contact + " is this node itself: name the cluster port of another one");
+            throw new IllegalArgumentException(contact + " is this node itself: specify the cluster port of another node");
         }
         pause();
-        LOG.warn("All that {} holds is deleted, as an operator wants: the node joins {}", directory, contact);
+        LOG.warn("Deleting all data in {} at an operator's request, to join {}", directory, contact);
         DiskStore.delete(directory);
         settings.cluster = joining;
         resume();
@@ -542,7 +542,7 @@ public final class JumpMq implements AutoCloseable {
         if (running == null || servers == null || closed) {
             return;
         }
-        LOG.info("The broker stops, as an operator wants; the HTTP API can start it again");
+        LOG.info("Stopping the broker at an operator's request; 'jumpmq ctl start_app' starts it again");
         heldWhenStopped = holdings(running);
         Node dormant = running.node().with(running.node().broker().dormant());
         servers.pause(dormant, settings.authenticator(dormant.broker(), guard));
@@ -559,7 +559,7 @@ public final class JumpMq implements AutoCloseable {
         live.forget();
         broker = started;
         servers.serve(started.node(), started.authenticator());
-        LOG.info("The broker has started again");
+        LOG.info("The broker has restarted");
     }
 
     /** The port that it listens on; of several the first. */
@@ -668,10 +668,10 @@ public final class JumpMq implements AutoCloseable {
             return;
         }
         closed = true;
-        LOG.info("The node stops");
+        LOG.info("Stopping the node");
         HttpServers servers = this.servers;
         if (servers != null) {
-            RunningBroker.stop("The HTTP API", servers::close);
+            RunningBroker.stop("the HTTP API", servers::close);
         }
         RunningBroker running = broker;
         if (running != null) {

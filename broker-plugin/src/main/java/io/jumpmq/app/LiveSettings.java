@@ -64,12 +64,12 @@ final class LiveSettings {
         } else if (key.equals(Options.LOG_DEFAULT_LEVEL.key())) {
             String level = parsed(Options.LOG_DEFAULT_LEVEL, value);
             LOG.warn(
-                    "From now on the log tells '{}' and worse, as an operator wants",
-                    level); // The last that it may tell.
+                    "Log level set to '{}' at an operator's request",
+                    level); // Logged before the new level can suppress it.
             LogSettings.limit(level);
         } else {
             throw new IllegalArgumentException(
-                    key + " cannot be changed while the broker runs: set it in the configuration, and restart");
+                    key + " cannot be changed at runtime: set it in the configuration file and restart the node");
         }
         changed.put(key, value);
     }

@@ -120,7 +120,7 @@ final class MemoryRelease {
                             null,
                             null);
         } catch (JMException e) {
-            LOG.debug("This Java cannot trim its native heap", e);
+            LOG.debug("This JVM cannot trim its native heap", e);
         }
     }
 

@@ -75,7 +75,7 @@ final class PluginJar implements AutoCloseable {
                 throw e;
             }
         } catch (IOException e) {
-            throw new UnusableException("is no jar, or damaged: " + e.getMessage() + "; copy it here again");
+            throw new UnusableException("is not a valid jar: " + e.getMessage() + "; install it again");
         }
     }
 
@@ -93,13 +93,13 @@ final class PluginJar implements AutoCloseable {
     private static void requireVersion(@Nullable String version) throws UnusableException {
         if (version == null) {
             throw new UnusableException(
-                    "does not say for which version of the plugin API it was built: its manifest needs '"
-                            + PluginApi.MANIFEST_ATTRIBUTE + ": " + PluginApi.VERSION + "'. Is it a plugin of JumpMQ?");
+                    "does not declare a plugin API version: its manifest needs '"
+                            + PluginApi.MANIFEST_ATTRIBUTE + ": " + PluginApi.VERSION + "'. Is it a JumpMQ plugin?");
         }
         if (!version.equals(Integer.toString(PluginApi.VERSION))) {
             throw new UnusableException(
-                    "was built for version " + version + " of the plugin API, and this JumpMQ has version "
-                            + PluginApi.VERSION + ": take a build of the plugin for that version");
+                    "was built for version " + version + " of the plugin API, but this JumpMQ has version "
+                            + PluginApi.VERSION + ": install a build of the plugin for that version");
         }
     }
 
@@ -115,12 +115,12 @@ final class PluginJar implements AutoCloseable {
             throw failing(e);
         }
         if (types.isEmpty()) {
-            throw new UnusableException("brings no type of exchange: its " + SERVICE + " is missing, or empty");
+            throw new UnusableException("provides no exchange type: its " + SERVICE + " is missing or empty");
         }
         for (ExchangeType type : types) {
             if (type.name().isEmpty() || !ShortString.fits(type.name())) {
                 throw new UnusableException(
-                        "brings a type of exchange whose name has not from 1 to 255 bytes: '" + type.name() + "'");
+                        "provides an exchange type whose name is not 1 to 255 bytes long: '" + type.name() + "'");
             }
         }
     }
@@ -135,13 +135,13 @@ final class PluginJar implements AutoCloseable {
 
     private static UnusableException incomplete(Throwable why) {
         return new UnusableException("cannot be loaded: " + why
-                + ". A plugin has to bring all classes that it needs beside those of Java "
+                + ". A plugin must bundle all classes that it needs, except those of Java "
                 + Runtime.version().feature()
                 + " and io.jumpmq.plugin");
     }
 
     private static UnusableException failing(Throwable why) {
-        return new UnusableException("fails when it is loaded: " + why + ". Ask whoever made it");
+        return new UnusableException("failed to load: " + why + ". Report this to its author");
     }
 
     Path file() {
@@ -174,7 +174,7 @@ final class PluginJar implements AutoCloseable {
         try {
             loader.close();
         } catch (IOException e) {
-            throw new IllegalStateException("a jar that was only read cannot be closed", e);
+            throw new IllegalStateException("cannot close the plugin's class loader", e);
         }
     }
 }

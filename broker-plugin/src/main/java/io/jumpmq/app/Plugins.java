@@ -57,7 +57,7 @@ final class Plugins implements AutoCloseable {
                 plugins.loadFrom(directory);
             }
         } catch (IOException e) {
-            plugins.problems.add("the plugins in " + directory + " cannot be read: " + e);
+            plugins.problems.add("cannot read the plugins directory " + directory + ": " + e);
         }
         if (!plugins.problems.isEmpty()) {
             plugins.close();
@@ -68,7 +68,7 @@ final class Plugins implements AutoCloseable {
 
     private void loadFrom(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
-            problems.add("there is no directory " + directory + " for plugins");
+            problems.add("the plugins directory " + directory + " does not exist");
             return;
         }
         if (!isGuarded(directory)) {
@@ -78,11 +78,10 @@ final class Plugins implements AutoCloseable {
             for (Path file :
                     files.sorted(Comparator.comparing(Plugins::fileName)).toList()) {
                 if (!fileName(file).endsWith(".jar") || Files.isDirectory(file)) {
-                    LOG.warn("{} is no .jar, and so no plugin of JumpMQ: it makes no difference", file);
+                    LOG.warn("Ignoring {} in the plugins directory: it is not a .jar file", file);
                 } else if (!Files.isRegularFile(file)) {
                     problems.add(
-                            "the plugin " + file + " is no file that can be read: a link that leads nowhere? Put the"
-                                    + " jar in its place, or take it away");
+                            "the plugin " + file + " is not a regular file, perhaps a broken symbolic link: replace it with the jar, or remove it");
                 } else if (isGuarded(file)) {
                     add(file);
                 }
@@ -96,7 +95,7 @@ final class Plugins implements AutoCloseable {
         if (view == null || !view.readAttributes().permissions().contains(PosixFilePermission.OTHERS_WRITE)) {
             return true;
         }
-        problems.add("plugins run as a part of the server, and everybody may write to " + path + ": chmod o-w " + path);
+        problems.add(path + " is world-writable, and plugins run inside the server: run chmod o-w " + path);
         return false;
     }
 
@@ -111,8 +110,8 @@ final class Plugins implements AutoCloseable {
             for (ExchangeType type : jar.types()) {
                 String other = broughtBy.putIfAbsent(type.name(), fileName(file));
                 if (other != null) {
-                    throw new PluginJar.UnusableException("brings the type of exchange '" + type.name() + "', which "
-                            + other + " brings already: take one of them away");
+                    throw new PluginJar.UnusableException("provides the exchange type '" + type.name() + "', which "
+                            + other + " already provides: remove one of them");
                 }
                 types.add(type);
             }

@@ -123,12 +123,12 @@ final class RunningBroker implements AutoCloseable {
             Consumer<Throwable> onDefect)
             throws IOException {
         try (StartReport report = new StartReport()) {
-            report.at("loads plugins");
+            report.at("loading plugins");
             Plugins plugins = Plugins.load(settings.pluginsDirectory);
             report.at(
                     settings.dataDirectory == null
-                            ? "starts its event loops"
-                            : "opens the directory " + settings.dataDirectory);
+                            ? "starting the event loops"
+                            : "opening the data directory " + settings.dataDirectory);
             CompletableFuture<Throwable> defect = new CompletableFuture<>();
             RunningBroker broker = recover(settings, plugins, listening, guard, defect, report);
             try {
@@ -262,7 +262,7 @@ final class RunningBroker implements AutoCloseable {
         if (settings.cluster == null) {
             return null;
         } else if (store == null) {
-            throw new IllegalArgumentException("a node of a cluster has to keep its votes: give it a data directory");
+            throw new IllegalArgumentException("a cluster node needs a data directory for its Raft state");
         }
         return new ClusterMembership(
                 settings.cluster, settings.nodeName, version(), loops, store, formats(settings), settings.givenUp);
@@ -292,7 +292,7 @@ final class RunningBroker implements AutoCloseable {
                     .refused(e.number() - 1, String.valueOf(e.getMessage()));
         }
         if (store != null) {
-            report.at("begins to write to " + settings.dataDirectory);
+            report.at("starting the store in " + settings.dataDirectory);
             store.start(snapshot);
         }
     }
@@ -307,20 +307,19 @@ final class RunningBroker implements AutoCloseable {
         if (settings.cluster == null) {
             if (isMember) {
                 throw new IllegalArgumentException(
-                        settings.dataDirectory + " belongs to a node of a cluster: start it with"
+                        settings.dataDirectory + " belongs to a cluster node: start it with"
                                 + " --cluster-secret-file, and --cluster-port if that is not 25672");
             }
             return false;
         }
         if (catalog.cluster().hasLost(self)) {
             throw new IllegalArgumentException(settings.dataDirectory
-                    + " belongs to a node that has left its cluster, or was forgotten: give it an empty --data-dir");
+                    + " belongs to a node that left its cluster or was removed from it: use an empty --data-dir");
         }
         boolean isToJoin = !isMember && !settings.cluster.discovery().mayFound();
         if (isToJoin && !catalog.vhosts().isEmpty()) {
             throw new IllegalArgumentException(
-                    settings.dataDirectory + " has data of its own, which a node that joins a cluster"
-                            + " would lose: give it an empty --data-dir");
+                    settings.dataDirectory + " is not empty, and joining would discard this node's data: use an empty --data-dir");
         }
         return isToJoin;
     }
@@ -378,7 +377,7 @@ final class RunningBroker implements AutoCloseable {
         try {
             node.broker().commands().releaseEarlierIncarnations().join();
         } catch (CompletionException e) {
-            throw new IOException("the start cannot be recorded: " + e.getMessage(), e);
+            throw new IOException("cannot write to the catalog at startup: " + e.getMessage(), e);
         }
     }
 
@@ -390,19 +389,18 @@ final class RunningBroker implements AutoCloseable {
                 .sorted(Comparator.comparing(ExchangeRecord::vhost).thenComparing(ExchangeRecord::name))
                 .collect(Collectors.groupingBy(ExchangeRecord::type, TreeMap::new, Collectors.toList()));
         waiting.forEach((type, exchanges) -> LOG.warn(
-                "No plugin brings the type '{}', for which {} wait: {}{}. They keep bindings and state, and route nothing."
-                        + " Put the plugin into {}, and start again; or delete them.",
+                "No plugin provides the exchange type '{}', used by {}: {}{}. Such exchanges keep their bindings and" + " state, but route nothing. Install the plugin in {} and restart, or delete them.",
                 type,
-                exchanges.size() == 1 ? "1 exchange has to" : exchanges.size() + " exchanges have to",
+                exchanges.size() == 1 ? "1 exchange" : exchanges.size() + " exchanges",
                 exchanges.stream().limit(SHOWN).map(ExchangeRecord::toString).collect(Collectors.joining(", ")),
                 exchanges.size() > SHOWN ? ", …" : "",
-                pluginsDirectory == null ? "the plugins' directory" : pluginsDirectory.toAbsolutePath()));
+                pluginsDirectory == null ? "the plugins directory" : pluginsDirectory.toAbsolutePath()));
     }
 
     /** Imports what is to be there first, and lets clients in. */
     private void open(JumpMq.Builder settings, List<Listener> wanted, StartReport report) throws IOException {
         if (!settings.definitions.isEmpty()) {
-            report.at("imports definitions");
+            report.at("importing definitions");
             settings.definitions.forEach(new Definitions(node)::load);
         }
         if (!settings.clusterName.isEmpty()) {
@@ -414,7 +412,7 @@ final class RunningBroker implements AutoCloseable {
         if (cluster != null && settings.cluster != null && settings.cluster.pausesInMinority()) {
             cluster.watchQuorum(this::serveOrPause);
         }
-        report.at("opens its ports");
+        report.at("starting the listeners");
         for (Listener listener : wanted) {
             listeners.add(listener.at(server.listen(listener.address(), listener.tls())));
         }
@@ -424,7 +422,7 @@ final class RunningBroker implements AutoCloseable {
     private void serveOrPause(boolean hasQuorum) {
         if (!hasQuorum) {
             LOG.warn(
-                    "This node can agree on nothing with others of its cluster, and serves no clients until it can: cluster.minority = pause");
+                    "This node has lost quorum and refuses clients until it reaches a majority again (cluster.minority = pause)");
         }
         node.availability().pauseInMinority(!hasQuorum);
     }
@@ -432,14 +430,14 @@ final class RunningBroker implements AutoCloseable {
     private final class Serving implements Availability.Listener {
         @Override
         public void pause(String reason) {
-            LOG.info("Clients are sent away: {}", reason);
+            LOG.info("Closing and refusing client connections: {}", reason);
             node.broker().queues().interruptClients(true);
-            server.pause(reason + ": try another one");
+            server.pause(reason + "; connect to another node");
         }
 
         @Override
         public void resume() {
-            LOG.info("This node serves clients");
+            LOG.info("Accepting client connections");
             node.broker().queues().interruptClients(false);
             server.resume();
         }
@@ -519,13 +517,13 @@ final class RunningBroker implements AutoCloseable {
     public void close() {
         node.broker().queues().suspendExpiry();
         node.broker().queues().interruptClients(true);
-        stop("The connections", server::close);
+        stop("the client connections", server::close);
         awaitDeferredSettlements();
         if (!loops.settle(STOP_HOPS, STOP_MILLIS)) {
-            LOG.warn("The broker is too busy to wait until all that clients have sent is done");
+            LOG.warn("Shutdown timed out waiting for in-flight client operations; some messages may be redelivered");
         }
         if (cluster != null) {
-            stop("The links with other nodes", cluster::close);
+            stop("the cluster links", cluster::close);
         }
         Map<Long, Long> seen = store == null ? Map.of() : seen();
         loops.close();
@@ -534,7 +532,7 @@ final class RunningBroker implements AutoCloseable {
             try {
                 store.close(seen);
             } catch (IOException e) {
-                LOG.error("The store could not be closed in order; what was confirmed is safe", e);
+                LOG.error("Failed to close the store cleanly; confirmed messages are safe", e);
             }
         }
         plugins.close();
@@ -555,7 +553,7 @@ final class RunningBroker implements AutoCloseable {
         try {
             closing.run();
         } catch (RuntimeException e) {
-            LOG.error("{} could not be stopped in order", what, e);
+            LOG.error("Failed to close {} cleanly", what, e);
         }
     }
 
@@ -566,7 +564,7 @@ final class RunningBroker implements AutoCloseable {
             CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
                     .get(STOP_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
-            LOG.warn("Some queues were too busy to tell what they have delivered");
+            LOG.warn("Shutdown timed out waiting for some queues; all their messages will be marked as redelivered");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -25,20 +25,19 @@ record SecretFile(Path path) {
             if (Files.notExists(path)) {
                 if (!isFirst) {
                     throw new IllegalArgumentException(
-                            "there is no file " + path
-                                    + " with the cluster's secret: copy it from a node of the cluster, which has made or been given it");
+                            "the cluster secret file " + path + " does not exist: copy it from a node of the cluster");
                 }
                 ClusterSecret.make(path);
                 LOG.info(
-                        "A secret for the cluster was made: whichever node is to join needs a copy of {}",
+                        "Created a cluster secret; copy {} to every node that will join",
                         path.toAbsolutePath());
             }
             warnOfReaders();
             return ClusterSecret.read(path);
         } catch (FileSystemException e) {
-            throw new IllegalArgumentException("the cluster's secret: " + e.getMessage(), e);
+            throw new IllegalArgumentException("cluster secret: " + e.getMessage(), e);
         } catch (IOException e) {
-            throw new IllegalArgumentException("the cluster's secret: " + path + ": " + e.getMessage(), e);
+            throw new IllegalArgumentException("cluster secret: " + path + ": " + e.getMessage(), e);
         }
     }
 
@@ -46,7 +45,7 @@ record SecretFile(Path path) {
         try {
             Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(path);
             if (permissions.contains(PosixFilePermission.OTHERS_READ)) {
-                LOG.warn("Everybody on this machine can read the cluster's secret: chmod 600 {}", path);
+                LOG.warn("The cluster secret file is world-readable: run chmod 600 {}", path);
             }
         } catch (UnsupportedOperationException e) {
             // Where there are no such permissions, there is nothing to check.

@@ -31,7 +31,7 @@ record SecretSource(Settings settings, Map<String, String> environment) {
         Optional<ClusterSecret> secret = isSet() ? Optional.of(own(discovery)) : cookie();
         if (secret.isPresent() && secret.get().length() < SAFE_LENGTH) {
             LOG.warn(
-                    "The cluster's secret is short: an eavesdropper could find it by brute force. Use {} random characters or more",
+                    "The cluster secret is short: an eavesdropper could find it by brute force. Use {} random characters or more",
                     SAFE_LENGTH);
         }
         return secret;
@@ -47,7 +47,7 @@ record SecretSource(Settings settings, Map<String, String> environment) {
                             && discovery.lookUp().isFirst());
         } else if (settings.isSet(ClusterOptions.SECRET_FILE)) {
             throw new IllegalArgumentException(
-                    "both " + ClusterOptions.SECRET_VARIABLE + " and cluster.secret_file are set: only one can hold");
+                    "both " + ClusterOptions.SECRET_VARIABLE + " and cluster.secret_file are set: remove one of them");
         }
         return ClusterSecret.of(text);
     }
@@ -68,7 +68,7 @@ record SecretSource(Settings settings, Map<String, String> environment) {
         if (home == null || !isRabbitMqs || !Files.exists(file)) {
             return Optional.empty();
         }
-        LOG.info("Using {} as the cluster's secret, because cluster.secret_file is not set", file);
+        LOG.info("Using {} as the cluster secret, because cluster.secret_file is not set", file);
         return Optional.of(new SecretFile(file).read(false));
     }
 }

@@ -35,17 +35,17 @@ import picocli.CommandLine.Option;
 @Command(
         name = "server",
         description = {
-            "Serves AMQP clients until it is stopped (SIGTERM, or Ctrl-C).",
-            "Durable queues and persistent messages are kept in a directory, ./data unless told otherwise."
+            "Runs the broker until it receives SIGTERM or Ctrl-C.",
+            "Durable queues and persistent messages are stored in the data directory, ./data by default."
         },
         mixinStandardHelpOptions = true,
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:stopped in order",
-            "2:did not start, or was forgotten by its cluster",
-            "3:the disk failed, or the data directory was removed, while it ran",
+            "0:clean shutdown",
+            "2:startup failed, or the node was removed from its cluster",
+            "3:the disk failed, or the data directory was removed at runtime",
             "4:the JVM ran out of memory",
-            "70:a defect of JumpMQ"
+            "70:internal error"
         },
         footer = {
             "",
@@ -74,65 +74,65 @@ final class ServerCommand implements Callable<Integer> {
 
     private static final String CONFIG_VARIABLE = "JUMPMQ_CONFIG_FILE";
 
-    @Option(names = "--config", paramLabel = "FILE", description = "Settings, in rabbitmq.conf's syntax.")
+    @Option(names = "--config", paramLabel = "FILE", description = "Configuration file, in rabbitmq.conf format.")
     private @Nullable Path config;
 
-    @Option(names = "--port", paramLabel = "PORT", description = "Where to listen. Default: 5672; 0 takes a free port.")
+    @Option(names = "--port", paramLabel = "PORT", description = "AMQP port. Default: 5672; 0 picks a free port.")
     private @Nullable String port;
 
     @Option(
             names = "--host",
             paramLabel = "ADDRESS",
-            description = "The address to listen on, at all ports. Default: all.")
+            description = "Address that all listeners bind to. Default: all interfaces.")
     private @Nullable String host;
 
-    @Option(names = "--data-dir", paramLabel = "DIRECTORY", description = "Where data is kept. Default: ./data.")
+    @Option(names = "--data-dir", paramLabel = "DIRECTORY", description = "Data directory. Default: ./data.")
     private @Nullable String dataDirectory;
 
     @Option(
             names = "--plugins-dir",
             paramLabel = "DIRECTORY",
-            description = "Where plugins' jars are. Default: 'plugins' beside the data directory, if it is there.")
+            description = "Directory of plugin jars. Default: 'plugins' next to the data directory, if it exists.")
     private @Nullable String pluginsDirectory;
 
-    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "One setting; may be given several times.")
+    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Overrides one setting; may be repeated.")
     private Map<String, String> set = new LinkedHashMap<>();
 
     @Option(
             names = "--management-port",
             paramLabel = "PORT",
-            description = "Where the HTTP API and the web pages are. Default: 15672; 'none' for nowhere.")
+            description = "Port of the HTTP API and management UI. Default: 15672; 'none' disables them.")
     private @Nullable String managementPort;
 
     @Option(
             names = "--prometheus-port",
             paramLabel = "PORT",
-            description = "Where Prometheus finds metrics. Default: 15692; 'none' for nowhere.")
+            description = "Port of the Prometheus metrics. Default: 15692; 'none' disables them.")
     private @Nullable String prometheusPort;
 
     @Option(
             names = "--node-name",
             paramLabel = "NAME",
-            description = "What the node is called. Default: jumpmq@ and the machine's name.")
+            description = "Node name. Default: jumpmq@HOSTNAME.")
     private @Nullable String nodeName;
 
     @Option(
             names = "--cluster-port",
             paramLabel = "PORT",
-            description = "Where other nodes of a cluster reach this one. Default: 25672 in a cluster, else nowhere.")
+            description = "Port for inter-node traffic. Default: 25672 in a cluster, otherwise none.")
     private @Nullable String clusterPort;
 
     @Option(
             names = "--cluster-secret-file",
             paramLabel = "FILE",
-            description = "What all nodes of a cluster know; the first one makes it when it is missing.")
+            description = "File with the secret shared by all cluster nodes; the first node creates it if it is missing.")
     private @Nullable String clusterSecretFile;
 
     @Option(
             names = "--join",
             paramLabel = "HOST:PORT",
             description =
-                    "The cluster port of a node whose cluster a new node joins; without it, it is the first of one.")
+                    "Cluster address of an existing node to join. Without it, a new node founds its own cluster.")
     private @Nullable String join;
 
     @Override
@@ -177,7 +177,7 @@ final class ServerCommand implements Callable<Integer> {
             giveUp(failure);
         }
         LOG.error(
-                "A defect in JumpMQ: something thread {} did has failed. Please report this.",
+                "Internal error: uncaught exception in thread {}. Please report this.",
                 thread.getName(),
                 failure);
     }
@@ -186,8 +186,7 @@ final class ServerCommand implements Callable<Integer> {
     private static void giveUp(Throwable failure) {
         try {
             LOG.error(
-                    "The Java machine has failed, which leaves things half done: this node ends with code {}. What was confirmed is"
-                            + " on disk: start it again; if memory ran out and does so again, with a larger heap (-Xmx).",
+                    "Fatal JVM error; exiting with code {}. Confirmed messages are on disk: restart the node, with a" + " larger heap (-Xmx) if it keeps running out of memory.",
                     MACHINE_FAILED,
                     failure);
         } finally {
@@ -210,7 +209,7 @@ final class ServerCommand implements Callable<Integer> {
                 settings.find(Options.MEMORY_BYTES).orElseGet(() -> (long) (heap * settings.get(Options.MEMORY_SHARE)));
         if (wanted > max) {
             LOG.warn(
-                    "{} = {} is more than this Java has: its heap is {} bytes (-Xmx). Messages get {} of it.",
+                    "{} = {} is too large for the JVM heap of {} bytes (-Xmx); using {} bytes instead.",
                     Options.MEMORY_BYTES.key(),
                     wanted,
                     heap,
@@ -323,7 +322,7 @@ final class ServerCommand implements Callable<Integer> {
                 .httpPaths(new HttpPaths(settings.get(Options.MANAGEMENT_PATH), settings.get(Options.PROMETHEUS_PATH)));
         DefinitionFiles.of(settings).forEach(file -> builder.definitions(DefinitionFiles.read(file)));
         settings.warnings().forEach(LOG::warn);
-        settings.ignored().forEach(key -> LOG.info("{} makes no difference here", key));
+        settings.ignored().forEach(key -> LOG.info("{} has no effect in JumpMQ and is ignored", key));
         return builder;
     }
 
@@ -345,7 +344,7 @@ final class ServerCommand implements Callable<Integer> {
             boolean own = owner.equals(0) || owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
             if (!own) {
                 LOG.warn(
-                        "{} belongs to somebody else: no plugins are loaded from there unless --plugins-dir says so",
+                        "Not loading plugins from {}: it is owned by another user. Pass --plugins-dir to load them anyway",
                         path);
             }
             return own;

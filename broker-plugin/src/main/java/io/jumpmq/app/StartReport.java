@@ -22,7 +22,7 @@ final class StartReport implements AutoCloseable {
         thread.setDaemon(true);
         return thread;
     });
-    private volatile Supplier<String> stage = () -> "nothing yet";
+    private volatile Supplier<String> stage = () -> "initializing";
 
     StartReport() {
         this(LOG::warn, FIRST_MILLIS, EVERY_MILLIS);

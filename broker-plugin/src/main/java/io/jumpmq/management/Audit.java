@@ -123,7 +123,7 @@ final class Audit {
             document = Json.read(bytes).node();
         } catch (HttpError e) {
             isAllTold = false;
-            return " (no JSON)";
+            return " (invalid JSON)";
         }
         StringBuilder text = new StringBuilder();
         document.properties().forEach(field -> text.append(' ').append(told(field.getKey(), field.getValue())));

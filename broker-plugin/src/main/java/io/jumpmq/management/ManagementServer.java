@@ -192,12 +192,12 @@ public final class ManagementServer implements AutoCloseable {
                         503,
                         "stopped",
                         hasLeft
-                                ? "this node has left its cluster: 'jumpmq cluster join HOST:PORT --discard' makes it a new one"
+                                ? "this node has left its cluster: run 'jumpmq cluster join HOST:PORT --discard' to join as a new node"
                                 : "the broker is stopped: 'jumpmq ctl start_app' starts it")));
         try {
             sampler.submit(() -> {}).get(SAMPLE_PATIENCE_SECONDS, TimeUnit.SECONDS); // One may be under way.
         } catch (ExecutionException | TimeoutException e) {
-            LOG.warn("The last sample of the statistics takes long: {}", e.toString());
+            LOG.warn("Timed out waiting for the last statistics sample: {}", e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -234,7 +234,7 @@ public final class ManagementServer implements AutoCloseable {
             }
         } catch (RuntimeException | OutOfMemoryError e) {
             // Whatever it was: the executor would silently never call again.
-            LOG.warn("Statistics could not be sampled, and will be tried again: {}", e.toString());
+            LOG.warn("Failed to sample statistics; will retry: {}", e.toString());
         }
     }
 
@@ -273,7 +273,7 @@ public final class ManagementServer implements AutoCloseable {
                         .handler()
                         .setFallbackHandler(exchange -> send(exchange, missing))
                         .setInvalidMethodHandler(exchange -> send(
-                                exchange, new HttpError(405, "method_not_allowed", "this path knows no such method"))));
+                                exchange, new HttpError(405, "method_not_allowed", "method not allowed for this path"))));
         return beforeLogin(api);
     }
 
@@ -355,7 +355,7 @@ public final class ManagementServer implements AutoCloseable {
             if (exchange.isRequestComplete()) {
                 files.handleRequest(exchange);
             } else {
-                send(exchange, HttpError.badRequest("a page takes no body"));
+                send(exchange, HttpError.badRequest("a page request must not have a body"));
             }
         };
     }
@@ -418,12 +418,12 @@ public final class ManagementServer implements AutoCloseable {
         } catch (Exception | Error e) {
             if (hasOutgrownMemory(e)) {
                 LOG.warn(
-                        "{} {} took more memory than there is", exchange.getRequestMethod(), exchange.getRequestPath());
-                send(exchange, new HttpError(503, "out_of_memory", "this takes more memory than there is"));
+                        "{} {} ran out of memory", exchange.getRequestMethod(), exchange.getRequestPath());
+                send(exchange, new HttpError(503, "out_of_memory", "out of memory while serving this request: use pagination, or give the broker a larger heap"));
                 return;
             }
             LOG.error("{} {} failed", exchange.getRequestMethod(), exchange.getRequestPath(), e);
-            send(exchange, new HttpError(500, "internal_error", "a defect of JumpMQ: see its log"));
+            send(exchange, new HttpError(500, "internal_error", "internal error: see the server log"));
         }
     }
 
@@ -465,7 +465,7 @@ public final class ManagementServer implements AutoCloseable {
         try {
             return UTF_8.newDecoder().decode(bytes.flip()).toString();
         } catch (CharacterCodingException e) {
-            throw HttpError.badRequest("the URL is not UTF-8");
+            throw HttpError.badRequest("the URL is not valid UTF-8");
         }
     }
 
@@ -473,7 +473,7 @@ public final class ManagementServer implements AutoCloseable {
         int high = at + 1 < raw.length ? Character.digit(raw[at], 16) : -1;
         int low = at + 1 < raw.length ? Character.digit(raw[at + 1], 16) : -1;
         if (high < 0 || low < 0) {
-            throw HttpError.badRequest("the URL has a % without two hexadecimal digits behind it");
+            throw HttpError.badRequest("invalid percent-encoding in the URL: % must be followed by two hexadecimal digits");
         }
         return high << 4 | low;
     }

@@ -46,11 +46,11 @@ final class Origins {
                 && (origin == null || names(origin, host))
                 && (referrer == null || names(referrer, host));
         if (!own && !trusted) {
-            throw new HttpError(403, "forbidden", "a page of another origin may not change anything here");
+            throw new HttpError(403, "forbidden", "cross-origin request refused: allow the origin with management.cors.allow_origins");
         }
         if (site == null && origin == null && referrer == null && isForm(headers)) {
             throw new HttpError(
-                    403, "forbidden", "a form may not change anything here: send 'Content-Type: application/json'");
+                    403, "forbidden", "form submissions are refused: send 'Content-Type: application/json'");
         }
     }
 

@@ -73,7 +73,7 @@ class ClusterFormationIT {
         TestCertificate other = TestCertificate.authority(folder, "other");
         stranger.startWith(concat(tls(stranger, signed("three", other), authority), join));
         for (NodeProcess log : List.of(first, stranger)) {
-            NodeProcess.await(log.name + " says why", () -> log.log().contains("TLS cannot begin"));
+            NodeProcess.await(log.name + " says why", () -> log.log().contains("TLS handshake failed"));
         }
         assertThat(first.get("cluster").path("nodes")).hasSize(2);
     }
@@ -110,6 +110,6 @@ class ClusterFormationIT {
         }
         nodes.forEach(NodeProcess::awaitReady);
         awaitMembers(nodes.get(2), 3);
-        assertThat(nodes.get(0).log()).contains("first of a new cluster");
+        assertThat(nodes.get(0).log()).contains("Founded a new cluster");
     }
 }

@@ -98,7 +98,7 @@ class DiscoveryTest {
         ClusterSettings node = node("n1", DNS, DNS_NAME, THREE, "cluster.port = 127.0.0.11:1");
         assertThat(obstacle(node, SETTLED).orElseThrow()).contains("publishNotReadyAddresses");
         hosts.set("mq.test", 11, 12);
-        assertThat(obstacle(node, SETTLED).orElseThrow()).contains("sees 2 of 3 nodes");
+        assertThat(obstacle(node, SETTLED).orElseThrow()).contains("found 2 of 3 nodes");
         hosts.set("mq.test", 10, 11, 12);
         assertThat(obstacle(node, SETTLED).orElseThrow()).contains("lowest address");
         hosts.set("mq.test", 11, 12, 13);

@@ -61,7 +61,7 @@ class DynamicClusterTest {
             try {
                 node.get().close();
             } catch (ExecutionException e) {
-                assertThat(e).hasMessageContaining("stopped before it has started");
+                assertThat(e).hasMessageContaining("stopped during startup");
             }
         }
     }
@@ -120,7 +120,7 @@ class DynamicClusterTest {
     @Test
     void nodesWaitForTheirNameAndFindEachOtherAgainAtNewAddresses() throws Exception {
         List<Future<JumpMq>> nodes = startThree(11, "dns");
-        awaitLog("waits for cluster_formation.dns.hostname = mq.test to have addresses");
+        awaitLog("waiting for cluster_formation.dns.hostname = mq.test to resolve to addresses");
         hosts.set(NAME, 11, 12, 13);
         awaitThreeVoters(nodes, "127.0.0.1[123]");
         for (Future<JumpMq> node : nodes) {

@@ -336,7 +336,7 @@ class ExchangePluginTest {
         Files.writeString(plugins.resolve("text.jar"), "no jar");
         assertThatThrownBy(this::open)
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("text.jar is no jar, or damaged");
+                .hasMessageContaining("text.jar is not a valid jar");
         Files.delete(plugins.resolve("text.jar"));
         open();
     }

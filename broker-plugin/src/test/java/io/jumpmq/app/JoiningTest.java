@@ -122,9 +122,9 @@ class JoiningTest {
             List<Thread> before = storeThreads();
             assertThatThrownBy(() -> start("a", Map.of(LISTED + 1, "a", LISTED + 2, "z@" + address))
                             .close())
-                    .hasMessageContaining("has data of its own");
+                    .hasMessageContaining("would discard this node's data");
             assertThatThrownBy(() -> start("a", Map.of("cluster.join", address)).close())
-                    .hasMessageContaining("has data of its own");
+                    .hasMessageContaining("would discard this node's data");
             Awaitility.await().untilAsserted(() -> assertThat(storeThreads()).isSubsetOf(before));
             try (JumpMq empty = start("b", Map.of(LISTED + 1, "b", LISTED + 2, "z@" + address))) {
                 assertThat(ask(empty, "GET", "cluster-name", "")).contains("\"z\"");
@@ -147,7 +147,7 @@ class JoiningTest {
             assertThat(ask(node, "DELETE", QUEUE, "")).startsWith("204");
             assertThat(join(node, address, false)).startsWith("204");
             assertThat(ask(node, "POST", "ctl/stop_app", "{}")).startsWith("204");
-            assertThat(join(node, address, true)).contains("a cluster of several nodes");
+            assertThat(join(node, address, true)).contains("a cluster with other nodes");
         }
     }
 
@@ -166,7 +166,7 @@ class JoiningTest {
                 JumpMq c = founder("c")) {
             try (JumpMq a = founder("a")) {
                 ok(b, "cluster join " + EmbeddedCluster.address(a));
-                awaitStatus(a, "No vote for b: 2 voters would survive no more failures than 1");
+                awaitStatus(a, "Not voting: b. 2 voters would tolerate no more failures than 1");
                 assertThat(ask(c, "PUT", QUEUE, "{\"durable\":true}")).startsWith("201");
                 ok(c, "cluster join --discard " + EmbeddedCluster.address(a));
                 List.of(a, b, c).forEach(node -> awaitStatus(node, THREE_VOTERS));
@@ -178,10 +178,10 @@ class JoiningTest {
             try (JumpMq a = wipeAndReplaceFounder(b, c)) {
                 awaitStatus(a, THREE_VOTERS);
                 assertThat(run(a, "cluster leave").out())
-                        .contains("Afterwards: 2 nodes have a vote", "Nothing was changed");
-                assertThat(ok(a, "ctl leave_cluster")).contains("Afterwards: 2 nodes have a vote");
+                        .contains("Afterwards: 2 nodes are voters", "Nothing was changed");
+                assertThat(ok(a, "ctl leave_cluster")).contains("Afterwards: 2 nodes are voters");
             }
-            awaitStatus(c, "neither may fail. Let another node join");
+            awaitStatus(c, "neither may fail. Add a node");
             ok(c, "cluster leave --yes");
             awaitStatus(b, "VERSION\nb +leader.*\n$");
             assertThat(ask(b, "PUT", QUEUE, "{\"durable\":true}")).startsWith("201");

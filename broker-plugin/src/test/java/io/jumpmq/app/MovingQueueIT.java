@@ -110,7 +110,7 @@ class MovingQueueIT {
                 .isEqualTo(204);
         NODES.get(1).kill();
         NodeProcess.await(
-                "it is missed", () -> move("backlog", "n2", "--no-wait").err().contains("node 'n2' cannot be reached"));
+                "it is missed", () -> move("backlog", "n2", "--no-wait").err().contains("node 'n2' is unreachable"));
         NODES.get(1).start();
         NodeProcess.await(
                 "messages go there",

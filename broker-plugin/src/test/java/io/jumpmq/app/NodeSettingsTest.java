@@ -129,7 +129,7 @@ class NodeSettingsTest {
         assertThat(get(node).path("mem_limit").asLong()).isEqualTo(64_000_000);
         assertThat(get(node + "/log").path("lines").toString())
                 .containsPattern(
-                        "\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\.\\d{3} INFO +server .*hipe_compile makes no difference");
+                        "\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\.\\d{3} INFO +server .*hipe_compile has no effect in JumpMQ and is ignored");
 
         assertThat(send("PUT", "anna:" + SECRET, "users/bob", "{\"password\":\"b\",\"tags\":\"monitoring\"}")
                         .statusCode())

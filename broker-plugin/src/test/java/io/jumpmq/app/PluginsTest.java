@@ -85,19 +85,19 @@ class PluginsTest {
     @Test
     void aDirectoryThatIsNotThereIsRefused() throws IOException {
         Files.delete(directory);
-        assertRefused("there is no directory " + directory + " for plugins");
+        assertRefused("the plugins directory " + directory + " does not exist");
     }
 
     @Test
     void whatIsNoJarIsRefused() throws IOException {
         Files.writeString(directory.resolve("text.jar"), "some text");
-        assertRefused("the plugin " + directory.resolve("text.jar") + " is no jar, or damaged: ");
+        assertRefused("the plugin " + directory.resolve("text.jar") + " is not a valid jar: ");
     }
 
     @Test
     void aLinkThatLeadsNowhereIsRefusedAndNotPassedOver() throws IOException {
         Files.createSymbolicLink(directory.resolve("b.jar"), directory.resolve("nowhere"));
-        assertRefused("b.jar is no file that can be read: a link that leads nowhere?");
+        assertRefused("b.jar is not a regular file, perhaps a broken symbolic link");
     }
 
     @Test
@@ -105,7 +105,7 @@ class PluginsTest {
         Path whole = jars.modulus(folder.resolve("whole.jar"));
         byte[] bytes = Files.readAllBytes(whole);
         Files.write(directory.resolve("cut.jar"), java.util.Arrays.copyOf(bytes, bytes.length / 2));
-        assertRefused("cut.jar is no jar, or damaged: ");
+        assertRefused("cut.jar is not a valid jar: ");
     }
 
     @Test
@@ -113,7 +113,7 @@ class PluginsTest {
         Manifest none = PluginJars.manifest();
         none.getMainAttributes().remove(new java.util.jar.Attributes.Name("JumpMQ-Plugin-Api"));
         PluginJars.jar(directory.resolve("old.jar"), none, "com.example.Old", jars.source("Old", "x-old", "", ""));
-        assertRefused("old.jar does not say for which version of the plugin API it was built: its manifest needs"
+        assertRefused("old.jar does not declare a plugin API version: its manifest needs"
                 + " 'JumpMQ-Plugin-Api: 1'");
     }
 
@@ -122,7 +122,7 @@ class PluginsTest {
         Path classes = jars.source(
                 "Newer", "x-newer", "static { System.setProperty(\"io.jumpmq.app.PluginsTest\", \"has run\"); }", "");
         PluginJars.jar(directory.resolve("newer.jar"), PluginJars.manifest("2"), "com.example.Newer", classes);
-        assertRefused("newer.jar was built for version 2 of the plugin API, and this JumpMQ has version 1: ");
+        assertRefused("newer.jar was built for version 2 of the plugin API, but this JumpMQ has version 1: ");
         assertThat(System.getProperty("io.jumpmq.app.PluginsTest")).isNull();
     }
 
@@ -130,7 +130,7 @@ class PluginsTest {
     void aJarWithoutATypeIsRefused() throws IOException {
         PluginJars.jar(
                 directory.resolve("empty.jar"), PluginJars.manifest(), "", jars.source("Empty", "x-empty", "", ""));
-        assertRefused("empty.jar brings no type of exchange: its META-INF/services/io.jumpmq.plugin.ExchangeType is");
+        assertRefused("empty.jar provides no exchange type: its META-INF/services/io.jumpmq.plugin.ExchangeType is");
     }
 
     @Test
@@ -150,8 +150,8 @@ class PluginsTest {
         Files.delete(classes.resolve("com/example/Needs$Part.class"));
         PluginJars.jar(directory.resolve("needs.jar"), PluginJars.manifest(), "com.example.Needs", classes);
         assertRefused(
-                "needs.jar cannot be loaded: java.lang.NoClassDefFoundError: com/example/Needs$Part. A plugin has to"
-                        + " bring all classes");
+                "needs.jar cannot be loaded: java.lang.NoClassDefFoundError: com/example/Needs$Part. A plugin must"
+                        + " bundle all classes");
     }
 
     @Test
@@ -162,7 +162,7 @@ class PluginsTest {
                 PluginJars.manifest(),
                 "com.example.Peeps",
                 jars.source("Peeps", "x-peeps", members, ""));
-        assertRefused("peeps.jar fails when it is loaded: java.lang.ClassNotFoundException: io.jumpmq.broker.Broker");
+        assertRefused("peeps.jar failed to load: java.lang.ClassNotFoundException: io.jumpmq.broker.Broker");
     }
 
     @Test
@@ -173,7 +173,7 @@ class PluginsTest {
                 PluginJars.manifest(),
                 "com.example.Throws",
                 jars.source("Throws", "x-throws", members, ""));
-        assertRefused("throws.jar fails when it is loaded: java.lang.IllegalStateException: no licence. Ask whoever");
+        assertRefused("throws.jar failed to load: java.lang.IllegalStateException: no licence. Report this");
     }
 
     @Test
@@ -182,14 +182,14 @@ class PluginsTest {
         jars.simple(directory.resolve("b.jar"), "B", "x-mine");
         jars.simple(directory.resolve("c.jar"), "C", "x-consistent-hash");
         assertRefused(
-                "b.jar brings the type of exchange 'x-mine', which a.jar brings already",
-                "c.jar brings the type of exchange 'x-consistent-hash', which JumpMQ itself brings already");
+                "b.jar provides the exchange type 'x-mine', which a.jar already provides",
+                "c.jar provides the exchange type 'x-consistent-hash', which JumpMQ itself already provides");
     }
 
     @Test
     void aTypeNeedsAName() throws IOException {
         jars.simple(directory.resolve("nameless.jar"), "Nameless", "");
-        assertRefused("nameless.jar brings a type of exchange whose name has not from 1 to 255 bytes");
+        assertRefused("nameless.jar provides an exchange type whose name is not 1 to 255 bytes long");
     }
 
     @Test
@@ -197,17 +197,17 @@ class PluginsTest {
         Files.write(directory.resolve("a.jar"), "no".getBytes(UTF_8));
         jars.simple(directory.resolve("b.jar"), "B", "x-fine");
         jars.simple(directory.resolve("c.jar"), "C", "topic");
-        assertRefused("a.jar is no jar", "c.jar brings the type of exchange 'topic'");
+        assertRefused("a.jar is not a valid jar", "c.jar provides the exchange type 'topic'");
     }
 
     @Test
     void whatEverybodyMayWriteToIsRefused() throws IOException {
         jars.simple(directory.resolve("a.jar"), "A", "x-a");
         Files.setPosixFilePermissions(directory.resolve("a.jar"), PosixFilePermissions.fromString("rw-rw-rw-"));
-        assertRefused("everybody may write to " + directory.resolve("a.jar"));
+        assertRefused(directory.resolve("a.jar") + " is world-writable");
         Files.setPosixFilePermissions(directory.resolve("a.jar"), PosixFilePermissions.fromString("rw-rw-r--"));
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
-        assertRefused("everybody may write to " + directory);
+        assertRefused(directory + " is world-writable");
     }
 
     @Test

@@ -116,14 +116,14 @@ class StrangeNodesIT {
         for (int start = 0; start < 2; start++) {
             assertThat(second.start().awaitEnd()).as(second.log()).isEqualTo(2);
         }
-        assertThat(second.log()).contains("its cluster has forgotten this node: give it an empty --data-dir");
+        assertThat(second.log()).contains("this node was removed from its cluster (forgotten): start it with an empty --data-dir");
 
         NodeProcess third = node("n3", folder).join(first).awaitReady();
         third.signal("STOP");
         forget(third);
         third.signal("CONT");
         assertThat(third.awaitEnd()).as(third.log()).isEqualTo(2);
-        assertThat(third.log()).contains("This node stops: its cluster has forgotten this node");
+        assertThat(third.log()).contains("Stopping this node: this node was removed from its cluster");
     }
 
     /** The others have known the one that was there before it. */
@@ -139,7 +139,7 @@ class StrangeNodesIT {
                 "all are there", () -> third.get("cluster").path("nodes").size() == 3);
         TimeUnit.SECONDS.sleep(3); // They would call again and again.
         for (NodeProcess node : nodes) {
-            assertThat(node.log()).doesNotContain("was called and");
+            assertThat(node.log()).doesNotContain("at this address, but found");
         }
     }
 

@@ -166,7 +166,7 @@ class RingHistoryTest {
         assertThat(api.post("rings/%2f/orders/history/999/revert", "{}")
                         .expect(404)
                         .text())
-                .contains("no change that led to epoch 999");
+                .contains("no entry for epoch 999");
         api.put("users/bob", "{\"password\":\"b\",\"tags\":\"management\"}").expect(201);
         api.put("permissions/%2f/bob", "{\"configure\":\".*\",\"write\":\"^red$\",\"read\":\".*\"}")
                 .expect(201);

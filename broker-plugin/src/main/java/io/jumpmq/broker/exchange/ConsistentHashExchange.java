@@ -65,7 +65,7 @@ public final class ConsistentHashExchange implements ExchangeType {
         }
         if (property != null && !PROPERTIES.contains(property)) {
             throw new RefusedException(
-                    "Unsupported property: " + property + "; there are " + String.join(", ", PROPERTIES));
+                    "Unsupported property: " + property + "; expected one of " + String.join(", ", PROPERTIES));
         }
         String algorithm = argument(arguments, "hash-algorithm", "x-algorithm", "the name of an algorithm");
         try {

@@ -72,7 +72,7 @@ record KeptState(byte @Nullable [] state, List<Step> since) {
         try {
             int version = in.readByte();
             if (version != VERSION) {
-                throw new IllegalArgumentException("version " + version + " of an exchange's state is unknown");
+                throw new IllegalArgumentException("unsupported exchange state version " + version);
             }
             byte[] state = in.readBoolean() ? bytes(in) : null;
             List<Step> since = new ArrayList<>();
@@ -84,7 +84,7 @@ record KeptState(byte @Nullable [] state, List<Step> since) {
             }
             return new KeptState(state, since);
         } catch (IndexOutOfBoundsException e) {
-            throw new IllegalArgumentException("an exchange's state ends before its end", e);
+            throw new IllegalArgumentException("the exchange state is truncated", e);
         }
     }
 

@@ -103,12 +103,12 @@ public final class PluginExchange implements ExchangeType {
 
         @Override
         public void bind(io.jumpmq.plugin.Binding binding) {
-            attempt("make a binding of " + shown(exchange), () -> router.bind(binding));
+            attempt("add a binding to " + shown(exchange), () -> router.bind(binding));
         }
 
         @Override
         public void unbind(io.jumpmq.plugin.Binding binding) {
-            attempt("take away a binding of " + shown(exchange), () -> router.unbind(binding));
+            attempt("remove a binding from " + shown(exchange), () -> router.unbind(binding));
         }
 
         @Override
@@ -134,7 +134,7 @@ public final class PluginExchange implements ExchangeType {
         @Override
         public byte @Nullable [] snapshot(DestinationNames names) {
             KeptState kept = attempt(
-                    "tell the state of " + shown(exchange), () -> new KeptState(router.snapshot(names), List.of()));
+                    "save the state of " + shown(exchange), () -> new KeptState(router.snapshot(names), List.of()));
             return kept.state() == null ? null : kept.encode(names);
         }
 

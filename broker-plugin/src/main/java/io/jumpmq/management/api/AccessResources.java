@@ -303,8 +303,7 @@ public final class AccessResources {
         }
         if (password != null) {
             if (password.isEmpty()) {
-                throw HttpError.badRequest("user '" + name + "' needs a password that is not empty; leave it out, and"
-                        + " give an empty password_hash, for a user who cannot log in with one");
+                throw HttpError.badRequest("user '" + name + "' needs a non-empty password; for a passwordless user, omit it and give an empty password_hash");
             }
             byte[] salt = new byte[PasswordHash.SALT_BYTES];
             RANDOM.nextBytes(salt);
@@ -317,12 +316,11 @@ public final class AccessResources {
             PasswordHash parsed = PasswordHash.parse(hash);
             String algorithm = fields.text("hashing_algorithm");
             if (!hash.isEmpty() && algorithm != null && !algorithm.equals(parsed.algorithm())) {
-                throw HttpError.badRequest("the password_hash of user '" + name + "' is as long as one by "
-                        + parsed.algorithm() + ", not by " + algorithm + ": set the password anew");
+                throw HttpError.badRequest("the password_hash of user '" + name + "' has the length of a " + parsed.algorithm() + " hash, not of " + algorithm + ": set the password again");
             }
             return parsed;
         } catch (IllegalArgumentException e) {
-            throw HttpError.badRequest("the password_hash of user '" + name + "' is none: " + e.getMessage());
+            throw HttpError.badRequest("the password_hash of user '" + name + "' is invalid: " + e.getMessage());
         }
     }
 
@@ -365,7 +363,7 @@ public final class AccessResources {
         List<Command> commands = new ArrayList<>();
         for (JsonNode name : names) {
             if (!name.isTextual() || node.broker().catalog().user(name.textValue()) == null) {
-                throw HttpError.badRequest("there is no user " + name + ": none was deleted");
+                throw HttpError.badRequest("user '" + name + "' does not exist; no user was deleted");
             }
             commands.add(new Command.DeleteUser(name.textValue()));
         }
@@ -409,7 +407,7 @@ public final class AccessResources {
             return Permission.of(
                     fields.requiredText("configure"), fields.requiredText("write"), fields.requiredText("read"));
         } catch (PatternSyntaxException e) {
-            throw HttpError.badRequest("\"" + e.getPattern() + "\" is no regular expression: " + e.getDescription());
+            throw HttpError.badRequest("\"" + e.getPattern() + "\" is not a valid regular expression: " + e.getDescription());
         }
     }
 

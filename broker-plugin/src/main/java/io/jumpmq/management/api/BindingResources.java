@@ -144,7 +144,7 @@ public final class BindingResources {
         FieldTable arguments = fields.table("arguments");
         call.requireTopic(vhost, Operation.READ, call.at("source"), key);
         if (!ShortString.fits(key)) {
-            throw HttpError.badRequest("a routing key has at most 255 bytes");
+            throw HttpError.badRequest("a routing key must not exceed 255 bytes");
         }
         call.carryOut(new Command.Bind(
                 vhost.name(), call.at("source"), kind, call.at("destination"), key, arguments, call.operator()));

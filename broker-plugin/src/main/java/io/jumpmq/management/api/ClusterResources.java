@@ -72,12 +72,12 @@ public final class ClusterResources {
         if (state.isReachable() && !gone.id().equals(cluster.self())) {
             throw HttpError.badRequest(
                     "node '" + gone.name()
-                            + "' is up, and would go on serving clients by what it knows: have it leave ('jumpmq cluster leave', asked of it), or stop it first");
+                            + "' is running and would keep serving clients from a stale catalog: run 'jumpmq cluster leave'" + " against it, or stop it first");
         }
         if (gone.id().equals(cluster.self())) {
             requireNoMoves();
         }
-        LOG.info("user '{}' has the cluster forget node '{}'", call.user().name(), gone.name());
+        LOG.info("user '{}' is removing node '{}' from the cluster", call.user().name(), gone.name());
         Call.await(cluster.forget(gone.id()));
         if (gone.id().equals(cluster.self())) {
             control.stop();

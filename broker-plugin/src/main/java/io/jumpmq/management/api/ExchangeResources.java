@@ -185,7 +185,7 @@ public final class ExchangeResources {
     private static byte[] key(Fields fields) {
         byte[] key = fields.requiredText("routing_key").getBytes(UTF_8);
         if (key.length > ShortString.MAX_BYTES) {
-            throw HttpError.badRequest("a routing key has at most 255 bytes, not " + key.length);
+            throw HttpError.badRequest("a routing key must not exceed 255 bytes, but has " + key.length);
         }
         return key;
     }
@@ -199,7 +199,7 @@ public final class ExchangeResources {
             try {
                 return Base64.getDecoder().decode(payload);
             } catch (IllegalArgumentException e) {
-                throw HttpError.badRequest("the payload is not base64");
+                throw HttpError.badRequest("the payload is not valid base64");
             }
         }
         throw HttpError.badRequest("payload_encoding must be string or base64, not '" + encoding + "'");
@@ -233,7 +233,7 @@ public final class ExchangeResources {
     private static @Nullable String shortText(Fields fields, String name) {
         String text = fields.text(name);
         if (text != null && !ShortString.fits(text)) {
-            throw HttpError.badRequest(name + " has at most 255 bytes");
+            throw HttpError.badRequest(name + " must not exceed 255 bytes");
         }
         return text;
     }

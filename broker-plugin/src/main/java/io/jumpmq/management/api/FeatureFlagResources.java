@@ -18,12 +18,12 @@ public final class FeatureFlagResources {
     private static final String UNAVAILABLE = "unavailable";
 
     private static final List<Map<String, Object>> ALL = Stream.of(
-                    flag("classic_mirrored_queue_version", "Versions of mirrored queues", UNAVAILABLE),
+                    flag("classic_mirrored_queue_version", "Classic mirrored queue versions", UNAVAILABLE),
                     flag("drop_unroutable_metric", "Unroutable messages that are dropped are counted", ENABLED),
                     flag("empty_basic_get_metric", "Gets from empty queues are counted", ENABLED),
                     flag("implicit_default_bindings", "Bindings to the default exchange are not stored", ENABLED),
-                    flag("maintenance_mode_status", "Nodes under maintenance", ENABLED),
-                    flag("quorum_queue", "Queues of the type quorum", ENABLED),
+                    flag("maintenance_mode_status", "Maintenance mode", ENABLED),
+                    flag("quorum_queue", "Quorum queues", ENABLED),
                     // Clients such as NServiceBus check it for at-least-once dead lettering, which RabbitMQ ties to it.
                     flag("stream_queue", "At-least-once dead lettering; streams themselves are not supported", ENABLED),
                     flag("user_limits", "Limits of a user's connections and channels", ENABLED),

@@ -73,7 +73,7 @@ public final class GlobalParameterResources {
     public static Command command(String name, JsonNode value) {
         if (name.equals(Node.CLUSTER_NAME)) {
             if (!value.isTextual() || value.textValue().isEmpty()) {
-                throw HttpError.badRequest("the cluster's name must be a text, not " + value);
+                throw HttpError.badRequest("the cluster name must be a string, not " + value);
             }
             return Node.nameCluster(value.textValue());
         }

@@ -110,7 +110,7 @@ public final class HealthResources {
         if (left > voters.size() / 2) {
             return Answer.of(ok());
         }
-        Map<String, Object> map = failed("Too few nodes would be left to agree on changes if this one were stopped: "
+        Map<String, Object> map = failed("Stopping this node would lose quorum, leaving "
                 + left + " of " + voters.size() + " voters");
         map.put("queues", List.of());
         return Answer.unhealthy(map);
@@ -157,7 +157,7 @@ public final class HealthResources {
             vhost.queues().forEach(queue -> queues.put(queue.id(), queue));
         }
         Map<String, Object> map = failed(
-                "Messages cannot be read any more and are not delivered; their bytes are kept until their queue is"
+                "Damaged messages cannot be read or delivered; they stay on disk until their queue is"
                         + " purged or deleted");
         map.put("count", node.broker().store().figures().damagedMessages());
         map.put(
@@ -198,7 +198,7 @@ public final class HealthResources {
         try {
             port = Integer.parseInt(call.at("port"));
         } catch (NumberFormatException e) {
-            throw HttpError.badRequest("a port is a number, not '" + call.at("port") + "'");
+            throw HttpError.badRequest("the port must be a number, not '" + call.at("port") + "'");
         }
         if (listens(listener -> listener.port() == port)) {
             Map<String, Object> map = ok();
@@ -259,6 +259,6 @@ public final class HealthResources {
         String user = call.user().name();
         Call.await(channel.probe(vhost, exchange, message, user));
         List<OperatorChannel.Got> got = Call.await(channel.get(vhost, queue, 1, Settlement.ACK, user));
-        return got.isEmpty() ? Answer.unhealthy(failed("the test message did not come back")) : Answer.of(ok());
+        return got.isEmpty() ? Answer.unhealthy(failed("the test message was not received")) : Answer.of(ok());
     }
 }

@@ -38,7 +38,7 @@ public final class HomeResources {
     private Answer rebalance() {
         if (node.cluster().members().size() > 1) {
             throw HttpError.badRequest(
-                    "queues are not rebalanced all at once: move each with 'jumpmq cluster move QUEUE NODE'");
+                    "rebalancing is not supported: move each queue with 'jumpmq cluster move QUEUE NODE'");
         }
         return Answer.done();
     }
@@ -49,7 +49,7 @@ public final class HomeResources {
         MemberState to = ClusterDocuments.named(node.cluster(), call.json().requiredText("node"));
         if (!to.isReachable()) {
             throw HttpError.badRequest(
-                    "node '" + to.member().name() + "' cannot be reached: see to it, or choose another");
+                    "node '" + to.member().name() + "' is unreachable: restore it, or choose another node");
         }
         call.carryOut(
                 new Command.MoveQueue(vhost.name(), queue.name(), to.member().id()));

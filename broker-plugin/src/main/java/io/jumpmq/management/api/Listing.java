@@ -219,7 +219,7 @@ final class Listing {
                     }
                 };
             } catch (PatternSyntaxException e) {
-                throw HttpError.badRequest("name is no regular expression: " + e.getDescription());
+                throw HttpError.badRequest("name is not a valid regular expression: " + e.getDescription());
             }
         }
         String part = name.toLowerCase(Locale.ROOT);

@@ -237,7 +237,7 @@ public final class QueueResources {
         Authorization.requirePublishable(exchange);
         String key = fields.text("routing_key");
         if (key != null && !ShortString.fits(key)) {
-            throw HttpError.badRequest("a routing key has at most 255 bytes");
+            throw HttpError.badRequest("a routing key must not exceed 255 bytes");
         }
         Move.Outcome outcome = Call.await(channel.move(
                 queue,

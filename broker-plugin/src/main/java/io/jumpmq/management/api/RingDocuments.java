@@ -143,7 +143,7 @@ public final class RingDocuments {
         fields.require("version", "algorithm", "epoch", "digest", "buckets");
         if (fields.number("version", 0) != FILE_VERSION) {
             throw HttpError.badRequest(
-                    "a ring file of version " + fields.number("version", 0) + "; known is " + FILE_VERSION);
+                    "unsupported ring file version " + fields.number("version", 0) + "; expected " + FILE_VERSION);
         }
         long epoch = fields.number("epoch", 0);
         if (epoch < 0) {
@@ -178,7 +178,7 @@ public final class RingDocuments {
                 || !run.get(0).isTextual()
                 || !run.get(1).isInt()) {
             throw HttpError.badRequest(
-                    "buckets[" + index + "] is not a [\"name\", count], nor a [\"name\", count," + " \"exchange\"]");
+                    "buckets[" + index + "] must be [\"name\", count] or [\"name\", count," + " \"exchange\"]");
         }
         return new Command.Weight(
                 isExchange ? DestinationKind.EXCHANGE : DestinationKind.QUEUE,
@@ -196,7 +196,7 @@ public final class RingDocuments {
             throw HttpError.badRequest(String.valueOf(e.getMessage()));
         }
         if (!own.equals(digest)) {
-            throw HttpError.badRequest("digest: \"" + digest + "\", but these buckets have \"" + own + "\"");
+            throw HttpError.badRequest("digest mismatch: the file has \"" + digest + "\", but its buckets hash to \"" + own + "\"");
         }
     }
 }

@@ -150,7 +150,7 @@ public final class RingResources {
         byte[] key = key(call);
         RingState<RingMember> state = router.state();
         if (state.bucketCount() == 0) {
-            throw new HttpError(404, "empty_ring", "nothing is bound to this exchange: it routes no key");
+            throw new HttpError(404, "empty_ring", "this exchange has no bindings, so it routes no key");
         }
         long hash = router.hash(key);
         int bucket = state.algorithm().bucket(hash, state.bucketCount());
@@ -176,7 +176,7 @@ public final class RingResources {
             }
         }
         if (text == null) {
-            throw HttpError.badRequest("say which key: ?key=order-42, or its bytes: ?hex=6f72");
+            throw HttpError.badRequest("missing key: pass ?key=order-42, or its bytes as ?hex=6f72");
         }
         return text.getBytes(UTF_8);
     }
@@ -203,7 +203,7 @@ public final class RingResources {
                     weight(name, weight.node().get("weight"))));
         }
         if (all.isEmpty()) {
-            throw HttpError.badRequest("say which weights: {\"weights\": {\"QUEUE\": 2}}");
+            throw HttpError.badRequest("missing weights: send {\"weights\": {\"QUEUE\": 2}}");
         }
         return all;
     }
@@ -254,8 +254,8 @@ public final class RingResources {
                 .orElseThrow(() -> new HttpError(
                         404,
                         "not_found",
-                        "the history has no change that led to epoch " + call.at("epoch")
-                                + ": it keeps the last ones"));
+                        "the history has no entry for epoch " + call.at("epoch")
+                                + ": only the most recent changes are kept"));
     }
 
     private Answer restore(Call call, VirtualHost vhost, Command.RingArray array) {

@@ -166,7 +166,7 @@ public final class ScatterGather {
                     .orElseThrow(HttpError::notFound);
             Reply reply = await(ask(member, name, call));
             if (reply == null) {
-                throw new HttpError(503, "unreachable", "node '" + wanted + "' does not answer");
+                throw new HttpError(503, "unreachable", "node '" + wanted + "' is not responding");
             }
             return reply.answer();
         };

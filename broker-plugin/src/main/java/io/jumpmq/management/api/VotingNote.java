@@ -25,24 +25,24 @@ final class VotingNote {
         }
         return learners.isEmpty()
                 ? ""
-                : "No vote for " + String.join(", ", learners) + ": " + reason(voters, learners.size());
+                : "Not voting: " + String.join(", ", learners) + ". " + reason(voters, learners.size());
     }
 
     private static String even(int voters, List<String> learners) {
         String remedy = learners.isEmpty()
-                ? "Let another node join, or have one more leave."
-                : "That ends when " + String.join(" or ", learners) + " is up, has caught up and so gets a vote.";
-        return voters + " nodes have a vote, and changes need " + (voters / 2 + 1) + " of them: "
+                ? "Add a node or remove one."
+                : "This ends when " + String.join(" or ", learners) + " is running, has caught up and becomes a voter.";
+        return voters + " nodes are voters, and a quorum needs " + (voters / 2 + 1) + " of them: "
                 + (voters == 2 ? "neither" : "only one") + " may fail. " + remedy;
     }
 
     private static String reason(int voters, int learners) {
         if (voters == Cluster.MAX_VOTERS) {
-            return "at most " + voters + " nodes have one. A learner gets it when a voter leaves or is forgotten.";
+            return "A cluster has at most " + voters + " voters. A learner is promoted when a voter leaves or is removed.";
         }
-        return (voters + 1) + " voters would survive no more failures than " + voters + ". "
+        return (voters + 1) + " voters would tolerate no more failures than " + voters + ". "
                 + (learners == 1
-                        ? "Let another node join, and both get one."
-                        : "Two get one as soon as both are up and have caught up.");
+                        ? "Add another node, and both become voters."
+                        : "Two become voters as soon as both are running and have caught up.");
     }
 }

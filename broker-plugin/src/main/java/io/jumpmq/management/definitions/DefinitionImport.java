@@ -163,7 +163,7 @@ final class DefinitionImport {
     /** Whatever is wrong with an element is reported with its place and its name. */
     private void read(Element element) {
         if (into != null && !element.section.isInVhost()) {
-            element.skip("only an import into the whole broker takes " + element.section.key());
+            element.skip(element.section.key() + " cannot be imported into a single virtual host");
             return;
         }
         try {

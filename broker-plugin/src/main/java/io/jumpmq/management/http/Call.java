@@ -274,10 +274,10 @@ public record Call(
             throw new HttpError(
                     503,
                     "timeout",
-                    "the broker has not answered within " + PATIENCE_SECONDS + " s; it may still do it");
+                    "timed out after " + PATIENCE_SECONDS + " s waiting for the broker; the operation may still take effect");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HttpError(503, "stopping", "the broker is being stopped");
+            throw new HttpError(503, "stopping", "the broker is shutting down");
         }
     }
 }

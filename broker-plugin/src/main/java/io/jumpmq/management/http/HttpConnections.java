@@ -66,7 +66,7 @@ public final class HttpConnections {
     private boolean makeRoom() {
         if (!full) {
             full = true;
-            LOG.warn("{} clients of HTTP are connected: those who do not log in make room for others", MAX_SOCKETS);
+            LOG.warn("HTTP connection limit of {} reached; closing the oldest unauthenticated connections", MAX_SOCKETS);
         }
         if (strangers.isEmpty()) {
             return false;
@@ -124,7 +124,7 @@ public final class HttpConnections {
                 end(transfer);
             } else if (transfer.isTooSlow(now)) {
                 LOG.info(
-                        "{} {} from {} ended: the client is too slow",
+                        "{} {} from {} aborted: the client is too slow",
                         transfer.exchange().getRequestMethod(),
                         transfer.exchange().getRequestPath(),
                         transfer.exchange().getSourceAddress());

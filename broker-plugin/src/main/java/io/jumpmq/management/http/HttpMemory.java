@@ -23,7 +23,7 @@ public final class HttpMemory {
             throw new HttpError(
                     503,
                     "too_much_at_once",
-                    "requests and answers on their way take all the memory that they may: try again later, ask for a page"
+                    "the memory limit for in-flight HTTP requests is reached: retry later, use pagination"
                             + " (page=1&page_size=500), or give the broker a larger heap");
         }
     }

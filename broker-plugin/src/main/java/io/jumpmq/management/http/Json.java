@@ -174,7 +174,7 @@ public final class Json {
         try {
             return FieldTable.of(map);
         } catch (RuntimeException e) {
-            throw HttpError.badRequest("arguments that AMQP cannot carry: " + e.getMessage());
+            throw HttpError.badRequest("invalid AMQP arguments: " + e.getMessage());
         }
     }
 
@@ -198,7 +198,7 @@ public final class Json {
 
     private static Object integer(BigInteger value) {
         if (value.bitLength() >= Long.SIZE) {
-            throw HttpError.badRequest(value + " is larger than any integer of AMQP");
+            throw HttpError.badRequest(value + " does not fit a 64-bit integer");
         }
         return value.longValue();
     }

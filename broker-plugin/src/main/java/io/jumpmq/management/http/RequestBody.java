@@ -75,7 +75,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
         } catch (HttpError e) {
             fail(e);
         } catch (IOException e) {
-            fail(HttpError.badRequest("the request could not be read: " + e.getMessage()));
+            fail(HttpError.badRequest("cannot read the request body: " + e.getMessage()));
         }
     }
 
@@ -108,7 +108,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
     }
 
     private HttpError tooLarge() {
-        return new HttpError(413, "payload_too_large", "this request has at most " + maxBytes + " bytes");
+        return new HttpError(413, "payload_too_large", "the request body exceeds the limit of " + maxBytes + " bytes");
     }
 
     private void fail(HttpError failure) {

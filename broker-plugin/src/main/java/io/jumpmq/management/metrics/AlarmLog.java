@@ -47,8 +47,8 @@ public final class AlarmLog implements AutoCloseable {
     private synchronized void look() {
         drops.report(node.clock().nowMillis());
         Set<Congestion> alarms = node.broker().backpressure().alarms();
-        tell(alarms, Congestion.MEMORY, "are taken by messages", "vm_memory_high_watermark");
-        tell(alarms, Congestion.DISK, "are free at " + node.dataDirectory(), "disk_free_limit");
+        tell(alarms, Congestion.MEMORY, "used by messages", "vm_memory_high_watermark");
+        tell(alarms, Congestion.DISK, "free in " + node.dataDirectory(), "disk_free_limit");
     }
 
     /** Tells of one that has begun or ended. */
@@ -58,12 +58,12 @@ public final class AlarmLog implements AutoCloseable {
             return;
         }
         String resource = NodeResources.resource(alarm);
-        String figures = megabytes(NodeResources.value(node, alarm)) + " " + what + ", the limit is "
+        String figures = megabytes(NodeResources.value(node, alarm)) + " " + what + ", limit "
                 + megabytes(NodeResources.limit(node, alarm)) + " (" + setting + ")";
         if (begins) {
-            LOG.warn("The {} alarm is on, publishers have to wait: {}", resource, figures);
+            LOG.warn("{} resource limit alarm set; publishers are blocked until it clears: {}", resource, figures);
         } else {
-            LOG.info("The {} alarm is over: {}", resource, figures);
+            LOG.info("{} resource limit alarm cleared: {}", resource, figures);
         }
     }
 

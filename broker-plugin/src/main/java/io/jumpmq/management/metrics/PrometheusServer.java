@@ -101,10 +101,10 @@ public final class PrometheusServer implements AutoCloseable {
 
     private void onRequest(HttpServerExchange exchange) {
         if (!exchange.isRequestComplete()) {
-            sendText(exchange, 400, "A scrape takes no body\n");
+            sendText(exchange, 400, "A scrape request must not have a body\n");
         } else if (!exchange.getRequestMethod().equals(Methods.GET)
                 && !exchange.getRequestMethod().equals(Methods.HEAD)) {
-            sendText(exchange, 405, "Metrics are there to be got\n");
+            sendText(exchange, 405, "Method not allowed: use GET\n");
         } else {
             exchange.dispatch(working, (HttpHandler) this::answer);
         }

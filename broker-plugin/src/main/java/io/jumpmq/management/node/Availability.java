@@ -51,9 +51,9 @@ public final class Availability {
     /** Why the node serves no clients; empty: it does. */
     public synchronized String whyNot() {
         if (isDrained) {
-            return "this node is drained for maintenance, until 'jumpmq ctl revive' or its next start";
+            return "this node is drained for maintenance until 'jumpmq ctl revive' or a restart";
         }
-        return isInMinority ? "this node can agree on nothing with others of its cluster" : "";
+        return isInMinority ? "this node has lost quorum and is paused" : "";
     }
 
     private void become(boolean drained, boolean inMinority) {

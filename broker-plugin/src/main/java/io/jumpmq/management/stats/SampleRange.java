@@ -45,7 +45,7 @@ final class SampleRange {
         } catch (NumberFormatException e) {
             // Said below.
         }
-        throw HttpError.badRequest("the samples' " + what + " must be a number of seconds, not '" + text + "'");
+        throw HttpError.badRequest("the sample " + what + " must be a number of seconds, not '" + text + "'");
     }
 
     long ageMillis() {

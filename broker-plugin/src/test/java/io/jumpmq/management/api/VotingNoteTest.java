@@ -9,16 +9,16 @@ class VotingNoteTest {
     @Test
     void learnersAreToldWhy() {
         assertThat(VotingNote.of(3, List.of())).isEmpty();
-        assertThat(VotingNote.of(3, List.of("d"))).contains("No vote for d: 4 voters", "Let another node join");
+        assertThat(VotingNote.of(3, List.of("d"))).contains("Not voting: d. 4 voters", "Add another node");
         assertThat(VotingNote.of(3, List.of("d", "e"))).contains("d, e", "caught up");
-        assertThat(VotingNote.of(5, List.of("f"))).contains("No vote for f: at most 5");
+        assertThat(VotingNote.of(5, List.of("f"))).contains("Not voting: f. A cluster has at most 5");
     }
 
     @Test
     void anEvenNumberOfVotersHasItsRemedy() {
         assertThat(VotingNote.of(4, List.of()))
-                .contains("need 3 of them", "only one may fail", "Let another node join");
-        assertThat(VotingNote.of(2, List.of("d"))).contains("neither may fail", "when d is up");
+                .contains("need 3 of them", "only one may fail", "Add a node");
+        assertThat(VotingNote.of(2, List.of("d"))).contains("neither may fail", "when d is running");
         assertThat(VotingNote.of(0, List.of("a"))).isEmpty();
     }
 }

@@ -165,7 +165,7 @@ class ImportReportTest {
     void anImportIntoOneVirtualHostReportsTheUsersThatItSkips() {
         String file = "{\"users\": [{\"name\": \"ann\"}], \"queues\": [{\"name\": \"q\"}]}";
         assertThat(remarks(api.post("definitions/%2F", file).expect(200).json(), "skipped"))
-                .containsExactly("user 'ann': only an import into the whole broker takes users");
+                .containsExactly("user 'ann': users cannot be imported into a single virtual host");
     }
 
     @Test

@@ -20,7 +20,7 @@ class AvailabilityTest {
         availability.pauseInMinority(true);
         availability.drain();
         availability.revive();
-        assertThat(availability.whyNot()).contains("can agree on nothing");
+        assertThat(availability.whyNot()).contains("has lost quorum");
         availability.pauseInMinority(false);
         assertThat(availability.whyNot()).isEmpty();
     }
