@@ -104,10 +104,11 @@ final class ClusterFormation {
                             ? noAddresses(discovery)
                             : "waiting for the node with the lowest address in " + discovery + " to found a cluster");
         } else if (discovery.isDynamic() && seen < settings.expectedSize().orElse(1)) {
-            return Optional.of("found " + seen + " of " + settings.expectedSize().orElse(1) + " nodes ("
-                    + ClusterOptions.EXPECTED_SIZE.key() + ") in " + discovery
-                    + "; waiting for the others before founding a cluster"
-                    + " (Kubernetes needs podManagementPolicy: Parallel and publishNotReadyAddresses: true)");
+            return Optional.of(
+                    "found " + seen + " of " + settings.expectedSize().orElse(1) + " nodes ("
+                            + ClusterOptions.EXPECTED_SIZE.key() + ") in " + discovery
+                            + "; waiting for the others before founding a cluster"
+                            + " (Kubernetes needs podManagementPolicy: Parallel and publishNotReadyAddresses: true)");
         } else if (seeds.others().size() - silent.size() < seeds.answersNeeded()) {
             return Optional.of(
                     "waiting for other nodes to respond before founding a cluster (" + String.join("; ", silent) + ")");

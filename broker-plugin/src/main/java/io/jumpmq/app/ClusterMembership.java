@@ -155,7 +155,8 @@ final class ClusterMembership implements AutoCloseable {
             }
         } else {
             if (Holdings.of(self.id(), broker.catalog()).hasData()) {
-                throw new IllegalArgumentException("the other nodes already form a cluster, and joining it would discard this node's data: use an empty --data-dir");
+                throw new IllegalArgumentException(
+                        "the other nodes already form a cluster, and joining it would discard this node's data: use an empty --data-dir");
             }
             formation.join((host, port) -> node.join(host, port, opened.store()));
             report.at("catching up with the cluster's log");
@@ -168,7 +169,8 @@ final class ClusterMembership implements AutoCloseable {
     private void tellIfAlone() {
         if (!settings.discovery().mayFound() && node.admin().members().size() == 1) {
             LOG.warn(
-                    "This node already forms its own cluster, so it does not join {}. To discard its data and join, run" + " 'jumpmq cluster join HOST:PORT --discard'",
+                    "This node already forms its own cluster, so it does not join {}. To discard its data and join, run"
+                            + " 'jumpmq cluster join HOST:PORT --discard'",
                     settings.discovery());
         }
     }
@@ -225,7 +227,8 @@ final class ClusterMembership implements AutoCloseable {
             while (!isWithin(patienceMillis, released)) {
                 if (!links.isTakenForCopy()) {
                     LOG.warn(
-                            "No quorum: too few cluster nodes are reachable. Serving from the local catalog and retrying;" + " declarations fail until a majority is back");
+                            "No quorum: too few cluster nodes are reachable. Serving from the local catalog and retrying;"
+                                    + " declarations fail until a majority is back");
                     return;
                 }
             }

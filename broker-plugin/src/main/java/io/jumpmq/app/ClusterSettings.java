@@ -79,7 +79,9 @@ record ClusterSettings(
         TlsFiles tls = usesTls ? attempt(problems, () -> tls(settings)) : null;
         Address port = settings.find(ClusterOptions.PORT).orElse(new Address("", DEFAULT_PORT));
         if (port.isNone() && !peerKeys.isEmpty()) {
-            problems.add("cluster.port = none, but this node is configured to join a cluster: set cluster.port, or remove the" + " peer discovery settings");
+            problems.add(
+                    "cluster.port = none, but this node is configured to join a cluster: set cluster.port, or remove the"
+                            + " peer discovery settings");
         }
         boolean isWanted = secrets.isSet() || usesTls || !peerKeys.isEmpty() || settings.isSet(ClusterOptions.PORT);
         if (problems.isEmpty() && (!isWanted || port.isNone())) {
@@ -140,8 +142,9 @@ record ClusterSettings(
             keys.add(0, ClusterOptions.PORT.key());
         }
         return new IllegalArgumentException(
-                "cluster nodes must authenticate each other: pass --cluster-secret-file FILE with the same secret on" + " all nodes (the first node creates it), or set cluster.ssl_options.certfile, .keyfile and .cacertfile; or remove " + String.join(", ", keys)
-                        + " to run a standalone node");
+                "cluster nodes must authenticate each other: pass --cluster-secret-file FILE with the same secret on"
+                        + " all nodes (the first node creates it), or set cluster.ssl_options.certfile, .keyfile and .cacertfile; or remove "
+                        + String.join(", ", keys) + " to run a standalone node");
     }
 
     private static Discovery discovery(

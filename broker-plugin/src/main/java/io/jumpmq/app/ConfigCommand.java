@@ -42,7 +42,8 @@ final class ConfigCommand implements Callable<Integer> {
             name = "check",
             description = {
                 "Checks a configuration as 'jumpmq server --config FILE' would read it, and reports all problems at once.",
-                "The check covers conf.d, the environment, and the certificates, secrets, plugins and definitions" + " that the file names. Definitions are checked as for a new node. It"
+                "The check covers conf.d, the environment, and the certificates, secrets, plugins and definitions"
+                        + " that the file names. Definitions are checked as for a new node. It"
                         + " opens no port and writes no file."
             },
             mixinStandardHelpOptions = true,

@@ -19,6 +19,7 @@ final class ExcludedException extends IOException {
 
     static ExcludedException copy() {
         return new ExcludedException(
-                "another process is already running as this node, and this data directory is a copy of its data: use" + " an empty --data-dir to join as a new node");
+                "another process is already running as this node, and this data directory is a copy of its data: use"
+                        + " an empty --data-dir to join as a new node");
     }
 }

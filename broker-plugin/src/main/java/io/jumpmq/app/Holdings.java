@@ -35,7 +35,9 @@ record Holdings(boolean hasData, boolean hasPeers) {
             throw new IllegalArgumentException(
                     "this node is already a member of a cluster with other nodes: run 'jumpmq cluster leave' first");
         } else if (hasData && !discard) {
-            throw new IllegalArgumentException("joining would discard this node's data: to delete its queues, messages and users and join, run" + " 'jumpmq cluster join HOST:PORT --discard'");
+            throw new IllegalArgumentException(
+                    "joining would discard this node's data: to delete its queues, messages and users and join, run"
+                            + " 'jumpmq cluster join HOST:PORT --discard'");
         }
     }
 }

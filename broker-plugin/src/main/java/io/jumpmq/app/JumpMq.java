@@ -521,7 +521,8 @@ public final class JumpMq implements AutoCloseable {
         holdings.requireDispensable(discard);
         NodeId other = ContactProbe.authenticate(joining, settings.nodeName);
         if (running != null && other.equals(running.node().cluster().self())) {
-            throw new IllegalArgumentException(contact + " is this node itself: specify the cluster port of another node");
+            throw new IllegalArgumentException(
+                    contact + " is this node itself: specify the cluster port of another node");
         }
         pause();
         LOG.warn("Deleting all data in {} at an operator's request, to join {}", directory, contact);

@@ -27,7 +27,8 @@ final class PluginFailures implements PluginExchange.Failures {
         long until = quietUntil.get();
         if (now - until >= 0 && quietUntil.compareAndSet(until, now + QUIET_NANOS)) {
             LOG.error(
-                    "Plugin {} failed to route a message through an exchange of type '{}' (failures so far: {}). A" + " publisher receives an error; a dead letter is dropped.",
+                    "Plugin {} failed to route a message through an exchange of type '{}' (failures so far: {}). A"
+                            + " publisher receives an error; a dead letter is dropped.",
                     plugin,
                     type,
                     count(),

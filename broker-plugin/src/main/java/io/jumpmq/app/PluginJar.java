@@ -92,9 +92,8 @@ final class PluginJar implements AutoCloseable {
 
     private static void requireVersion(@Nullable String version) throws UnusableException {
         if (version == null) {
-            throw new UnusableException(
-                    "does not declare a plugin API version: its manifest needs '"
-                            + PluginApi.MANIFEST_ATTRIBUTE + ": " + PluginApi.VERSION + "'. Is it a JumpMQ plugin?");
+            throw new UnusableException("does not declare a plugin API version: its manifest needs '"
+                    + PluginApi.MANIFEST_ATTRIBUTE + ": " + PluginApi.VERSION + "'. Is it a JumpMQ plugin?");
         }
         if (!version.equals(Integer.toString(PluginApi.VERSION))) {
             throw new UnusableException(

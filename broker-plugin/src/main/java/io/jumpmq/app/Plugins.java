@@ -81,7 +81,8 @@ final class Plugins implements AutoCloseable {
                     LOG.warn("Ignoring {} in the plugins directory: it is not a .jar file", file);
                 } else if (!Files.isRegularFile(file)) {
                     problems.add(
-                            "the plugin " + file + " is not a regular file, perhaps a broken symbolic link: replace it with the jar, or remove it");
+                            "the plugin " + file
+                                    + " is not a regular file, perhaps a broken symbolic link: replace it with the jar, or remove it");
                 } else if (isGuarded(file)) {
                     add(file);
                 }

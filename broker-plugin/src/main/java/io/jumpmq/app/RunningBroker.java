@@ -306,9 +306,8 @@ final class RunningBroker implements AutoCloseable {
         boolean isMember = catalog.cluster().founded() != null;
         if (settings.cluster == null) {
             if (isMember) {
-                throw new IllegalArgumentException(
-                        settings.dataDirectory + " belongs to a cluster node: start it with"
-                                + " --cluster-secret-file, and --cluster-port if that is not 25672");
+                throw new IllegalArgumentException(settings.dataDirectory + " belongs to a cluster node: start it with"
+                        + " --cluster-secret-file, and --cluster-port if that is not 25672");
             }
             return false;
         }
@@ -318,8 +317,8 @@ final class RunningBroker implements AutoCloseable {
         }
         boolean isToJoin = !isMember && !settings.cluster.discovery().mayFound();
         if (isToJoin && !catalog.vhosts().isEmpty()) {
-            throw new IllegalArgumentException(
-                    settings.dataDirectory + " is not empty, and joining would discard this node's data: use an empty --data-dir");
+            throw new IllegalArgumentException(settings.dataDirectory
+                    + " is not empty, and joining would discard this node's data: use an empty --data-dir");
         }
         return isToJoin;
     }
@@ -389,7 +388,8 @@ final class RunningBroker implements AutoCloseable {
                 .sorted(Comparator.comparing(ExchangeRecord::vhost).thenComparing(ExchangeRecord::name))
                 .collect(Collectors.groupingBy(ExchangeRecord::type, TreeMap::new, Collectors.toList()));
         waiting.forEach((type, exchanges) -> LOG.warn(
-                "No plugin provides the exchange type '{}', used by {}: {}{}. Such exchanges keep their bindings and" + " state, but route nothing. Install the plugin in {} and restart, or delete them.",
+                "No plugin provides the exchange type '{}', used by {}: {}{}. Such exchanges keep their bindings and"
+                        + " state, but route nothing. Install the plugin in {} and restart, or delete them.",
                 type,
                 exchanges.size() == 1 ? "1 exchange" : exchanges.size() + " exchanges",
                 exchanges.stream().limit(SHOWN).map(ExchangeRecord::toString).collect(Collectors.joining(", ")),

@@ -28,9 +28,7 @@ record SecretFile(Path path) {
                             "the cluster secret file " + path + " does not exist: copy it from a node of the cluster");
                 }
                 ClusterSecret.make(path);
-                LOG.info(
-                        "Created a cluster secret; copy {} to every node that will join",
-                        path.toAbsolutePath());
+                LOG.info("Created a cluster secret; copy {} to every node that will join", path.toAbsolutePath());
             }
             warnOfReaders();
             return ClusterSecret.read(path);

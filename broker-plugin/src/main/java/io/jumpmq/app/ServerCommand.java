@@ -110,10 +110,7 @@ final class ServerCommand implements Callable<Integer> {
             description = "Port of the Prometheus metrics. Default: 15692; 'none' disables them.")
     private @Nullable String prometheusPort;
 
-    @Option(
-            names = "--node-name",
-            paramLabel = "NAME",
-            description = "Node name. Default: jumpmq@HOSTNAME.")
+    @Option(names = "--node-name", paramLabel = "NAME", description = "Node name. Default: jumpmq@HOSTNAME.")
     private @Nullable String nodeName;
 
     @Option(
@@ -125,14 +122,14 @@ final class ServerCommand implements Callable<Integer> {
     @Option(
             names = "--cluster-secret-file",
             paramLabel = "FILE",
-            description = "File with the secret shared by all cluster nodes; the first node creates it if it is missing.")
+            description =
+                    "File with the secret shared by all cluster nodes; the first node creates it if it is missing.")
     private @Nullable String clusterSecretFile;
 
     @Option(
             names = "--join",
             paramLabel = "HOST:PORT",
-            description =
-                    "Cluster address of an existing node to join. Without it, a new node founds its own cluster.")
+            description = "Cluster address of an existing node to join. Without it, a new node founds its own cluster.")
     private @Nullable String join;
 
     @Override
@@ -176,17 +173,15 @@ final class ServerCommand implements Callable<Integer> {
         if (failure instanceof Error) {
             giveUp(failure);
         }
-        LOG.error(
-                "Internal error: uncaught exception in thread {}. Please report this.",
-                thread.getName(),
-                failure);
+        LOG.error("Internal error: uncaught exception in thread {}. Please report this.", thread.getName(), failure);
     }
 
     /** Nothing may be half done for long: ends the process at once, also if there is no memory for a word. */
     private static void giveUp(Throwable failure) {
         try {
             LOG.error(
-                    "Fatal JVM error; exiting with code {}. Confirmed messages are on disk: restart the node, with a" + " larger heap (-Xmx) if it keeps running out of memory.",
+                    "Fatal JVM error; exiting with code {}. Confirmed messages are on disk: restart the node, with a"
+                            + " larger heap (-Xmx) if it keeps running out of memory.",
                     MACHINE_FAILED,
                     failure);
         } finally {

@@ -48,7 +48,9 @@ final class Logins {
                 Mechanism.PLAIN, plain(header.substring(BASIC.length()).strip()), Peer.at(peer));
         if (outcome.throttled()) {
             throw new HttpError(
-                    429, "too_many_requests", "too many failed logins for this user from this address: retry in a minute");
+                    429,
+                    "too_many_requests",
+                    "too many failed logins for this user from this address: retry in a minute");
         }
         events.count(NodeCounters.Event.HTTP_LOGIN);
         User user = outcome.user();

@@ -273,7 +273,8 @@ public final class ManagementServer implements AutoCloseable {
                         .handler()
                         .setFallbackHandler(exchange -> send(exchange, missing))
                         .setInvalidMethodHandler(exchange -> send(
-                                exchange, new HttpError(405, "method_not_allowed", "method not allowed for this path"))));
+                                exchange,
+                                new HttpError(405, "method_not_allowed", "method not allowed for this path"))));
         return beforeLogin(api);
     }
 
@@ -417,9 +418,13 @@ public final class ManagementServer implements AutoCloseable {
             send(exchange, HttpError.of(e));
         } catch (Exception | Error e) {
             if (hasOutgrownMemory(e)) {
-                LOG.warn(
-                        "{} {} ran out of memory", exchange.getRequestMethod(), exchange.getRequestPath());
-                send(exchange, new HttpError(503, "out_of_memory", "out of memory while serving this request: use pagination, or give the broker a larger heap"));
+                LOG.warn("{} {} ran out of memory", exchange.getRequestMethod(), exchange.getRequestPath());
+                send(
+                        exchange,
+                        new HttpError(
+                                503,
+                                "out_of_memory",
+                                "out of memory while serving this request: use pagination, or give the broker a larger heap"));
                 return;
             }
             LOG.error("{} {} failed", exchange.getRequestMethod(), exchange.getRequestPath(), e);
@@ -473,7 +478,8 @@ public final class ManagementServer implements AutoCloseable {
         int high = at + 1 < raw.length ? Character.digit(raw[at], 16) : -1;
         int low = at + 1 < raw.length ? Character.digit(raw[at + 1], 16) : -1;
         if (high < 0 || low < 0) {
-            throw HttpError.badRequest("invalid percent-encoding in the URL: % must be followed by two hexadecimal digits");
+            throw HttpError.badRequest(
+                    "invalid percent-encoding in the URL: % must be followed by two hexadecimal digits");
         }
         return high << 4 | low;
     }

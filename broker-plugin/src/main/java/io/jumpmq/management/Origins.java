@@ -46,7 +46,10 @@ final class Origins {
                 && (origin == null || names(origin, host))
                 && (referrer == null || names(referrer, host));
         if (!own && !trusted) {
-            throw new HttpError(403, "forbidden", "cross-origin request refused: allow the origin with management.cors.allow_origins");
+            throw new HttpError(
+                    403,
+                    "forbidden",
+                    "cross-origin request refused: allow the origin with management.cors.allow_origins");
         }
         if (site == null && origin == null && referrer == null && isForm(headers)) {
             throw new HttpError(

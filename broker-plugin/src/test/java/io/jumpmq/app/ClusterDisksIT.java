@@ -221,7 +221,9 @@ class ClusterDisksIT {
                 () -> original.get("cluster").path("quorum").asBoolean());
         nodes.add(copy.start());
         assertThat(copy.awaitEnd()).as(copy.log()).isEqualTo(2);
-        assertThat(copy.log()).contains("this data directory is a copy of its data").doesNotContain("is ready");
+        assertThat(copy.log())
+                .contains("this data directory is a copy of its data")
+                .doesNotContain("is ready");
         assertThat(original.status("PUT", "queues/%2F/taken", "{\"durable\":true}"))
                 .isEqualTo(201);
     }
@@ -277,7 +279,8 @@ class ClusterDisksIT {
         restored.awaitReady();
         declare(restored, "other");
         knows.start().awaitReady();
-        NodeProcess.await("it says so", () -> knows.get("cluster").toString().contains("its log differs from the leader"));
+        NodeProcess.await(
+                "it says so", () -> knows.get("cluster").toString().contains("its log differs from the leader"));
         assertThat(queues(knows)).contains("lost").doesNotContain("other");
         assertThat(knows.status("PUT", "queues/%2F/more", "{\"durable\":true}")).isEqualTo(503);
     }

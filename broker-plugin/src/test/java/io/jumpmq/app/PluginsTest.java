@@ -113,8 +113,7 @@ class PluginsTest {
         Manifest none = PluginJars.manifest();
         none.getMainAttributes().remove(new java.util.jar.Attributes.Name("JumpMQ-Plugin-Api"));
         PluginJars.jar(directory.resolve("old.jar"), none, "com.example.Old", jars.source("Old", "x-old", "", ""));
-        assertRefused("old.jar does not declare a plugin API version: its manifest needs"
-                + " 'JumpMQ-Plugin-Api: 1'");
+        assertRefused("old.jar does not declare a plugin API version: its manifest needs" + " 'JumpMQ-Plugin-Api: 1'");
     }
 
     @Test

@@ -116,7 +116,8 @@ class StrangeNodesIT {
         for (int start = 0; start < 2; start++) {
             assertThat(second.start().awaitEnd()).as(second.log()).isEqualTo(2);
         }
-        assertThat(second.log()).contains("this node was removed from its cluster (forgotten): start it with an empty --data-dir");
+        assertThat(second.log())
+                .contains("this node was removed from its cluster (forgotten): start it with an empty --data-dir");
 
         NodeProcess third = node("n3", folder).join(first).awaitReady();
         third.signal("STOP");

@@ -261,10 +261,10 @@ class AuditTest {
             for (int i = 0; i < 20; i++) {
                 channel.basicPublish("", "q", null, new byte[100_000]);
             }
-            awaitLine("jumpmq.alarm The memory alarm is on, publishers have to wait: ");
-            assertThat(lines).anyMatch(line -> line.contains("the limit is 1.0 MiB (vm_memory_high_watermark)"));
+            awaitLine("jumpmq.alarm memory resource limit alarm set; publishers are blocked until it clears: ");
+            assertThat(lines).anyMatch(line -> line.contains("limit 1.0 MiB (vm_memory_high_watermark)"));
             api.delete("queues/%2f/q").expect(204);
-            awaitLine("jumpmq.alarm The memory alarm is over: ");
+            awaitLine("jumpmq.alarm memory resource limit alarm cleared: ");
         }
     }
 
@@ -276,7 +276,7 @@ class AuditTest {
                                 "jumpmq\\.server Node jumpmq@.* has started, version .*, without a data directory: AMQP on .*"));
         broker.close();
         assertThat(lines)
-                .contains("jumpmq.server The node stops")
+                .contains("jumpmq.server Stopping the node")
                 .last()
                 .isEqualTo("jumpmq.server The node has stopped");
     }

@@ -303,7 +303,9 @@ public final class AccessResources {
         }
         if (password != null) {
             if (password.isEmpty()) {
-                throw HttpError.badRequest("user '" + name + "' needs a non-empty password; for a passwordless user, omit it and give an empty password_hash");
+                throw HttpError.badRequest(
+                        "user '" + name
+                                + "' needs a non-empty password; for a passwordless user, omit it and give an empty password_hash");
             }
             byte[] salt = new byte[PasswordHash.SALT_BYTES];
             RANDOM.nextBytes(salt);
@@ -316,7 +318,8 @@ public final class AccessResources {
             PasswordHash parsed = PasswordHash.parse(hash);
             String algorithm = fields.text("hashing_algorithm");
             if (!hash.isEmpty() && algorithm != null && !algorithm.equals(parsed.algorithm())) {
-                throw HttpError.badRequest("the password_hash of user '" + name + "' has the length of a " + parsed.algorithm() + " hash, not of " + algorithm + ": set the password again");
+                throw HttpError.badRequest("the password_hash of user '" + name + "' has the length of a "
+                        + parsed.algorithm() + " hash, not of " + algorithm + ": set the password again");
             }
             return parsed;
         } catch (IllegalArgumentException e) {
@@ -407,7 +410,8 @@ public final class AccessResources {
             return Permission.of(
                     fields.requiredText("configure"), fields.requiredText("write"), fields.requiredText("read"));
         } catch (PatternSyntaxException e) {
-            throw HttpError.badRequest("\"" + e.getPattern() + "\" is not a valid regular expression: " + e.getDescription());
+            throw HttpError.badRequest(
+                    "\"" + e.getPattern() + "\" is not a valid regular expression: " + e.getDescription());
         }
     }
 

@@ -70,9 +70,9 @@ public final class ClusterResources {
         MemberState state = ClusterDocuments.named(cluster, call.at("name"));
         Member gone = state.member();
         if (state.isReachable() && !gone.id().equals(cluster.self())) {
-            throw HttpError.badRequest(
-                    "node '" + gone.name()
-                            + "' is running and would keep serving clients from a stale catalog: run 'jumpmq cluster leave'" + " against it, or stop it first");
+            throw HttpError.badRequest("node '" + gone.name()
+                    + "' is running and would keep serving clients from a stale catalog: run 'jumpmq cluster leave'"
+                    + " against it, or stop it first");
         }
         if (gone.id().equals(cluster.self())) {
             requireNoMoves();

@@ -110,8 +110,8 @@ public final class HealthResources {
         if (left > voters.size() / 2) {
             return Answer.of(ok());
         }
-        Map<String, Object> map = failed("Stopping this node would lose quorum, leaving "
-                + left + " of " + voters.size() + " voters");
+        Map<String, Object> map =
+                failed("Stopping this node would lose quorum, leaving " + left + " of " + voters.size() + " voters");
         map.put("queues", List.of());
         return Answer.unhealthy(map);
     }
@@ -156,8 +156,8 @@ public final class HealthResources {
         for (VirtualHost vhost : node.broker().catalog().vhosts()) {
             vhost.queues().forEach(queue -> queues.put(queue.id(), queue));
         }
-        Map<String, Object> map = failed(
-                "Damaged messages cannot be read or delivered; they stay on disk until their queue is"
+        Map<String, Object> map =
+                failed("Damaged messages cannot be read or delivered; they stay on disk until their queue is"
                         + " purged or deleted");
         map.put("count", node.broker().store().figures().damagedMessages());
         map.put(

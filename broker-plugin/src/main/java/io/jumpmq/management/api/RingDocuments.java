@@ -196,7 +196,8 @@ public final class RingDocuments {
             throw HttpError.badRequest(String.valueOf(e.getMessage()));
         }
         if (!own.equals(digest)) {
-            throw HttpError.badRequest("digest mismatch: the file has \"" + digest + "\", but its buckets hash to \"" + own + "\"");
+            throw HttpError.badRequest(
+                    "digest mismatch: the file has \"" + digest + "\", but its buckets hash to \"" + own + "\"");
         }
     }
 }

@@ -117,7 +117,8 @@ public final class TopicPermissionResources {
                     fields.requiredText("exchange"),
                     TopicPermission.of(user, vhost, fields.requiredText("write"), fields.requiredText("read")));
         } catch (PatternSyntaxException e) {
-            throw HttpError.badRequest("\"" + e.getPattern() + "\" is not a valid regular expression: " + e.getDescription());
+            throw HttpError.badRequest(
+                    "\"" + e.getPattern() + "\" is not a valid regular expression: " + e.getDescription());
         }
     }
 

@@ -38,7 +38,8 @@ final class VotingNote {
 
     private static String reason(int voters, int learners) {
         if (voters == Cluster.MAX_VOTERS) {
-            return "A cluster has at most " + voters + " voters. A learner is promoted when a voter leaves or is removed.";
+            return "A cluster has at most " + voters
+                    + " voters. A learner is promoted when a voter leaves or is removed.";
         }
         return (voters + 1) + " voters would tolerate no more failures than " + voters + ". "
                 + (learners == 1

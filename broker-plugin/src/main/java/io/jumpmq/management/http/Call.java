@@ -274,7 +274,8 @@ public record Call(
             throw new HttpError(
                     503,
                     "timeout",
-                    "timed out after " + PATIENCE_SECONDS + " s waiting for the broker; the operation may still take effect");
+                    "timed out after " + PATIENCE_SECONDS
+                            + " s waiting for the broker; the operation may still take effect");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new HttpError(503, "stopping", "the broker is shutting down");

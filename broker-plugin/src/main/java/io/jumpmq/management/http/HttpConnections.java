@@ -66,7 +66,8 @@ public final class HttpConnections {
     private boolean makeRoom() {
         if (!full) {
             full = true;
-            LOG.warn("HTTP connection limit of {} reached; closing the oldest unauthenticated connections", MAX_SOCKETS);
+            LOG.warn(
+                    "HTTP connection limit of {} reached; closing the oldest unauthenticated connections", MAX_SOCKETS);
         }
         if (strangers.isEmpty()) {
             return false;

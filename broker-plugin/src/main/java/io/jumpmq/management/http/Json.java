@@ -50,7 +50,7 @@ public final class Json {
         }
     }
 
-    /** @throws HttpError as {@code into} throws it */
+    /** Writes a document; an {@link HttpError} of {@code into} is passed on. */
     public static void write(Object document, OutputStream into) {
         try {
             MAPPER.writeValue(into, document);

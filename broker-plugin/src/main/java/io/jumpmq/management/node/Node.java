@@ -10,8 +10,7 @@ import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.session.Connections;
-import java.io.IOException;
-import java.nio.file.Files;
+import java.io.File;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -88,12 +87,11 @@ public record Node(
 
     /** Free bytes on the data directory's disk; -1: unknown. */
     public long diskFree() {
-        try {
-            return Files.getFileStore(dataDirectory == null ? Path.of("") : dataDirectory)
-                    .getUsableSpace();
-        } catch (IOException e) {
-            return -1;
-        }
+        // Files.getFileStore would fail in a chroot, which has no mount table.
+        File directory = (dataDirectory == null ? Path.of("") : dataDirectory)
+                .toAbsolutePath()
+                .toFile();
+        return directory.getTotalSpace() == 0 ? -1 : directory.getUsableSpace();
     }
 
     /** Since it started. */
