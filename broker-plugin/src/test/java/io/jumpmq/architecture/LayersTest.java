@@ -25,7 +25,7 @@ class LayersTest {
                 .consideringOnlyDependenciesInAnyPackage("io.jumpmq..")
                 .withOptionalLayers(true)
                 .layer("app")
-                .definedBy("io.jumpmq.app..")
+                .definedBy("io.jumpmq.app..", "io.jumpmq.junit..")
                 .layer("cli and config")
                 .definedBy("io.jumpmq.cli..", "io.jumpmq.config..")
                 .layer("rim")

@@ -1,0 +1,81 @@
+package io.jumpmq.junit;
+
+import io.jumpmq.app.JumpMq;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolver;
+
+/**
+ * Gives each test class its own broker on a free port of 127.0.0.1, and closes it after the class.
+ *
+ * <pre>
+ * &#64;ExtendWith(JumpMqExtension.class)
+ * class OrdersTest {
+ *     &#64;Test
+ *     void publishes(JumpMq broker) throws Exception {
+ *         connectionFactory.setUri(broker.uri());
+ *     }
+ * }
+ * </pre>
+ *
+ * <p>Constructors, lifecycle methods and tests receive the broker as a {@link JumpMq} parameter. Nested test classes
+ * share the broker of their enclosing class.
+ */
+@SuppressWarnings("deprecation") // JUnit 5 lacks the replacements that JUnit 6 has for two parts of the Store API.
+public final class JumpMqExtension implements BeforeAllCallback, ParameterResolver {
+    private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(JumpMqExtension.class);
+
+    private final Consumer<JumpMq.Builder> configuration;
+
+    /** A broker with default settings, which keeps everything in memory. */
+    public JumpMqExtension() {
+        this(builder -> {});
+    }
+
+    /** For a static {@code @RegisterExtension} field: {@code configuration} adjusts the broker before it starts. */
+    public JumpMqExtension(Consumer<JumpMq.Builder> configuration) {
+        this.configuration = Objects.requireNonNull(configuration, "configuration");
+    }
+
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        broker(context);
+    }
+
+    @Override
+    public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+        return parameter.getParameter().getType() == JumpMq.class;
+    }
+
+    @Override
+    public JumpMq resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        return broker(context);
+    }
+
+    /** Starts the broker on first use: with a per-class lifecycle, the constructor runs before {@link #beforeAll}. */
+    private JumpMq broker(ExtensionContext context) {
+        ExtensionContext testClass = context;
+        while (testClass.getTestMethod().isPresent()) {
+            testClass = testClass.getParent().orElseThrow();
+        }
+        Running running = testClass.getStore(NAMESPACE).getOrComputeIfAbsent(Running.class, key -> start(), Running.class);
+        return Objects.requireNonNull(running).broker();
+    }
+
+    private Running start() {
+        JumpMq.Builder builder = JumpMq.builder().host("127.0.0.1").port(0);
+        configuration.accept(builder);
+        return new Running(builder.start());
+    }
+
+    /** JUnit closes this with the class's store: through CloseableResource before 5.13, and AutoCloseable since. */
+    private record Running(JumpMq broker) implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+        @Override
+        public void close() {
+            broker.close();
+        }
+    }
+}

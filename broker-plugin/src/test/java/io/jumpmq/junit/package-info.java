@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.junit;
+
+import org.jspecify.annotations.NullMarked;
