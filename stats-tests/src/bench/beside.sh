@@ -40,6 +40,12 @@ measure() {
     "$@" -z $seconds
     note "$name: CPU per message, µs" "$(awk "BEGIN { print 1000 * ($(cpu $alone) - $before) / $(result sent) }")"
     note "$name: per second" $(($(result sent) / seconds))
+}
+
+# measure_latency NAME LOAD…: for fixed rates. At full rate, latency only shows the backlog.
+measure_latency() {
+    local name=$1
+    measure "$@"
     for part in p50 p99; do
         [ "$(result received)" = 0 ] || note "$name: $part, µs" "$(result latency_us $part)"
         [[ " $* " != *" -c "* ]] || note "$name: confirm $part, µs" "$(result confirm_latency_us $part)"
@@ -61,11 +67,11 @@ throughput() {
 latency() {
     warm_up
     ring "${persistent[@]}" -c 1000 -q 500 -z $seconds
-    measure "ring, persistent, half the full rate (most never written)" ring "${persistent[@]}" -c 1000 -q 500 -r $(($(result sent) / seconds / 4))
-    measure "ring, persistent, 3,000/s (most never written)" ring "${persistent[@]}" -c 200 -q 100 -r 1500
-    measure "one queue, persistent, 5,000/s (most never written)" load "${persistent[@]}" -c 1000 -q 500 -r 5000
-    measure "ring, transient, 1,000/s (never written)" ring --durable -a -r 500
-    measure "no consumer, persistent, 5,000/s (all written)" load "${persistent[@]}" -c 1000 -y 0 -r 5000
+    measure_latency "ring, persistent, half the full rate (most never written)" ring "${persistent[@]}" -c 1000 -q 500 -r $(($(result sent) / seconds / 4))
+    measure_latency "ring, persistent, 3,000/s (most never written)" ring "${persistent[@]}" -c 200 -q 100 -r 1500
+    measure_latency "one queue, persistent, 5,000/s (most never written)" load "${persistent[@]}" -c 1000 -q 500 -r 5000
+    measure_latency "ring, transient, 1,000/s (never written)" ring --durable -a -r 500
+    measure_latency "no consumer, persistent, 5,000/s (all written)" load "${persistent[@]}" -c 1000 -y 0 -r 5000
 }
 
 # resident [VmHWM]: in kB.

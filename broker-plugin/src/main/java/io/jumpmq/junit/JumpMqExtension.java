@@ -26,7 +26,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  */
 @SuppressWarnings("deprecation") // JUnit 5 lacks the replacements that JUnit 6 has for two parts of the Store API.
 public final class JumpMqExtension implements BeforeAllCallback, ParameterResolver {
-    private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(JumpMqExtension.class);
+    private static final ExtensionContext.Namespace NAMESPACE =
+            ExtensionContext.Namespace.create(JumpMqExtension.class);
 
     private final Consumer<JumpMq.Builder> configuration;
 
@@ -61,7 +62,8 @@ public final class JumpMqExtension implements BeforeAllCallback, ParameterResolv
         while (testClass.getTestMethod().isPresent()) {
             testClass = testClass.getParent().orElseThrow();
         }
-        Running running = testClass.getStore(NAMESPACE).getOrComputeIfAbsent(Running.class, key -> start(), Running.class);
+        Running running =
+                testClass.getStore(NAMESPACE).getOrComputeIfAbsent(Running.class, key -> start(), Running.class);
         return Objects.requireNonNull(running).broker();
     }
 
