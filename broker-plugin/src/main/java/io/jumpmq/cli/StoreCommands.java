@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 /** {@code jumpmq store}: looks at a data directory that no server uses. */
 @Command(
         name = "store",
-        description = "Checks, repairs or lists a data directory that no server uses.",
+        description = "Checks, repairs or dumps the data directory of a stopped node.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
 final class StoreCommands {
@@ -46,11 +46,15 @@ final class StoreCommands {
 
     @Command(
             name = "check",
-            description = "Reads every record and checks it. Exit code 1: something is damaged.",
+            description = "Verifies every record. Exits with code 1 if any data is damaged.",
             mixinStandardHelpOptions = true)
     int check(
             @Parameters(paramLabel = "DIRECTORY", description = "The data directory.") Path directory,
-            @Option(names = "--format", paramLabel = "text|json", defaultValue = "text", description = "Default: text")
+            @Option(
+                            names = "--format",
+                            paramLabel = "text|json",
+                            defaultValue = "text",
+                            description = "Output format. Default: text.")
                     Format format) {
         return with(directory, store -> {
             Report report = store.check();
@@ -81,9 +85,9 @@ final class StoreCommands {
             return "Nothing is damaged.\n";
         }
         return report.starts()
-                ? "A server starts on this directory, and serves all but what is set aside.\n"
-                : "A server refuses to start on this directory: restore it from a backup, or have 'jumpmq store repair' give"
-                        + " up what cannot be read.\n";
+                ? "A server can start on this directory and will serve all messages that are not quarantined.\n"
+                : "A server will refuse to start on this directory. Restore a backup, or run 'jumpmq store repair' to"
+                        + " discard the unreadable data.\n";
     }
 
     private static Map<String, Object> json(Report report) {
@@ -123,21 +127,26 @@ final class StoreCommands {
     }
 
     private void tell(List<Finding> findings) {
-        findings.forEach(finding ->
-                console.print(finding.file() + " at offset " + finding.offset() + ": " + finding.what() + " ["
-                        + finding.effect().name().toLowerCase(Locale.ROOT).replace('_', ' ') + "]\n"));
+        findings.forEach(finding -> console.print(finding.file() + " at offset " + finding.offset() + ": "
+                + finding.what() + " [" + label(finding.effect()) + "]\n"));
+    }
+
+    private static String label(StoreInspection.Effect effect) {
+        return effect == StoreInspection.Effect.SET_ASIDE
+                ? "quarantined"
+                : effect.name().toLowerCase(Locale.ROOT);
     }
 
     @Command(
             name = "repair",
             description = {
-                "Writes damaged files anew without what cannot be read, after telling what that is and asking.",
-                "The damaged files are kept beside the new ones, with .damaged behind their names."
+                "Lists the unreadable data, asks for confirmation, and rewrites the files without it.",
+                "The original files are kept with the suffix .damaged."
             },
             mixinStandardHelpOptions = true)
     int repair(
             @Parameters(paramLabel = "DIRECTORY", description = "The data directory.") Path directory,
-            @Option(names = "--yes", description = "Does not ask.") boolean yes) {
+            @Option(names = "--yes", description = "Does not ask for confirmation.") boolean yes) {
         return with(directory, store -> {
             Report report = store.check();
             if (report.isGood()) {
@@ -145,21 +154,21 @@ final class StoreCommands {
                 return JumpMqCommand.OK;
             }
             tell(report.findings());
-            if (!yes && !(console.interactive() && console.confirms("Give this up?"))) {
-                console.print("Nothing was changed: --yes gives that up.\n");
+            if (!yes && !(console.interactive() && console.confirms("Discard the data listed above?"))) {
+                console.print("Nothing was changed. Run again with --yes to discard the data listed above.\n");
                 return JumpMqCommand.NO;
             }
             List<Finding> told = store.repair();
             told.subList(report.findings().size(), told.size()).forEach(more -> console.print(more.what() + "\n"));
-            console.print("Given up, and written anew without it. The damaged files are kept beside the new ones, with"
-                    + " .damaged behind their names.\n");
+            console.print("Repair complete: the unreadable data was discarded. The original files are kept with the"
+                    + " suffix .damaged.\n");
             return JumpMqCommand.OK;
         });
     }
 
     @Command(
             name = "dump",
-            description = "Lists every record: file, offset, size, type, and what it says. Bodies are not shown.",
+            description = "Lists every record: file, offset, size, type and contents. Message bodies are not shown.",
             mixinStandardHelpOptions = true)
     int dump(@Parameters(paramLabel = "DIRECTORY", description = "The data directory.") Path directory) {
         return with(directory, store -> {

@@ -62,11 +62,10 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
                     .found(
                             Manifest.NAME,
                             0,
-                            "all files of the catalog are missing" + CatalogRecovery.WITH_ALL
-                                    + "; other files are there");
+                            "all catalog files are missing, but other store files exist" + CatalogRecovery.WITH_ALL);
         } else if (messages.isNew() && catalog.generation() > 0) {
             damage.in(StoreDisks.MESSAGES)
-                    .found(Manifest.NAME, 0, "all files of messages are missing, and a catalog is there");
+                    .found(Manifest.NAME, 0, "all message files are missing, but the catalog exists");
         }
         if (!catalog.isAdopted()) {
             for (long queue : messages.log().index().queues()) {
@@ -86,13 +85,13 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
             damage.found(
                     Manifest.NAME,
                     0,
-                    "all files of the cluster's log are missing, and the catalog has applied some of it"
+                    "all Raft log files are missing, but the catalog has applied entries from them"
                             + RaftRecovery.UNSAFE);
         } else if (owner != null && node != null && !owner.equals(node.node())) {
             damage.found(
                     Segment.name(consensus.generation),
                     Segment.HEAD_BYTES,
-                    "it is the log of node " + owner + ", and the catalog that of " + node.node()
+                    "it is the log of node " + owner + ", but the catalog belongs to " + node.node()
                             + RaftRecovery.UNSAFE);
         }
     }
@@ -108,7 +107,7 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
                     .found(
                             Segment.name(first.number()),
                             first.end(),
-                            "a message of queue " + queue + ", of which the catalog has never heard");
+                            "a message of queue " + queue + ", which the catalog has no record of");
         }
     }
 }

@@ -31,8 +31,8 @@ public record StoreSettings(
 
     public StoreSettings {
         if (segmentBytes < MIN_SEGMENT || segmentBytes > MAX_SEGMENT) {
-            throw new IllegalArgumentException(
-                    "a segment must have from " + MIN_SEGMENT + " to " + MAX_SEGMENT + " bytes, not " + segmentBytes);
+            throw new IllegalArgumentException("the segment size must be between " + MIN_SEGMENT + " and " + MAX_SEGMENT
+                    + " bytes, not " + segmentBytes);
         }
     }
 

@@ -1,7 +1,7 @@
 /**
- * What outlives the process: one log of messages for all queues, with group commit, and a journal of the catalog. {@link
- * io.jumpmq.store.MessageSegments} is the core, driven by one thread and given its disk; {@link
- * io.jumpmq.store.DiskStore} is the shell with the threads. The formats are in {@code docs/store-format.md}.
+ * The data directory. {@link io.jumpmq.store.DiskStore} opens its three parts: {@code messages} (with the threads in {@code
+ * writer}), {@code catalog} and {@code raft}. They share {@code format} and {@code disk}. The file formats are in {@code
+ * docs/store-format.md}.
  */
 @NullMarked
 package io.jumpmq.store;

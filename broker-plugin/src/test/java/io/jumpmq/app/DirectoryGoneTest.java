@@ -206,7 +206,7 @@ class DirectoryGoneTest {
         Path data = Files.createFile(folder.resolve("data"));
         assertThatThrownBy(() -> start(data))
                 .isInstanceOf(UncheckedIOException.class)
-                .hasMessageContaining(data + " cannot be used as the data directory: it is no directory")
+                .hasMessageContaining(data + " cannot be used as the data directory: not a directory")
                 .hasMessageContaining("--data-dir");
     }
 

@@ -112,14 +112,13 @@ class StoreCommandsTest {
                 .hasMessageContaining("jumpmq store repair");
         CommandLineRun check = store("check", folder.toString());
         assertThat(check.code()).isEqualTo(1);
-        assertThat(check.out()).contains("99 messages", "0000000000000001.log at offset", "there is no whole record");
+        assertThat(check.out()).contains("99 messages", "0000000000000001.log at offset", "corrupt or missing record");
         byte[] before = Files.readAllBytes(segment());
         assertThat(store("repair", folder.toString()).code())
                 .as("without --yes")
                 .isEqualTo(1);
         assertThat(Files.readAllBytes(segment())).isEqualTo(before);
-        assertThat(store("repair", folder.toString(), "--yes").out())
-                .contains("Given up, and written anew without it.");
+        assertThat(store("repair", folder.toString(), "--yes").out()).contains("Repair complete");
         assertThat(store("check", folder.toString()).out()).contains("99 messages", "Nothing is damaged.");
         try (JumpMq broker = start();
                 Connection connection = connect(broker);
@@ -142,7 +141,7 @@ class StoreCommandsTest {
             assertThat(check.code()).isEqualTo(2);
             assertThat(check.err())
                     .startsWith("jumpmq: another JumpMQ uses the directory")
-                    .endsWith("stop it, or give a copy of it as DIRECTORY\n");
+                    .endsWith("stop it, or run this command on a copy\n");
             Assertions.assertThatThrownBy(this::start)
                     .hasMessageContaining("another JumpMQ uses the directory")
                     .hasMessageEndingWith("--data-dir DIRECTORY");

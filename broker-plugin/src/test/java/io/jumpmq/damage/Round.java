@@ -478,7 +478,7 @@ final class Round {
         String file =
                 String.format(java.util.Locale.ROOT, "%016d.log", live.at().segment());
         return said.lines().anyMatch(line -> {
-            if (line.contains("all files of messages are missing")) {
+            if (line.contains("all message files are missing")) {
                 return true;
             }
             if (line.contains(queue)

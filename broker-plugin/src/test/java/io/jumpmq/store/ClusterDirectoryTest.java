@@ -126,7 +126,7 @@ class ClusterDirectoryTest {
         try (StoreInspection store = StoreInspection.open(() -> {}, disks)) {
             told = store.repair();
         }
-        assertThat(told).anyMatch(finding -> finding.what().contains("have the cluster forget node " + before));
+        assertThat(told).anyMatch(finding -> finding.what().contains("remove the old node " + before));
         assertThat(check(disks)).isEmpty();
         DiskStore store = open(disks);
         assertThat(store.incarnation().node()).isNotEqualTo(before);

@@ -102,7 +102,7 @@ class DiskFaultsTest {
                 return "goes on";
             } catch (IOException e) {
                 enter(Phase.STOP);
-                assertThat(e).hasMessageMatching(".*(simulated|no room).*");
+                assertThat(e).hasMessageMatching(".*(simulated|no room|not enough disk space).*");
                 return node == null ? "refused" : "ends";
             }
         }

@@ -141,7 +141,9 @@ public final class CatalogJournal {
         }
         ByteBuffer records = decision(changes, end);
         if (!always && !hasRoom(records.limit())) {
-            LOG.warn("The catalog cannot grow by {} bytes: the disk is full", records.limit());
+            LOG.warn(
+                    "Cannot write {} bytes of metadata changes: the disk is full. Free disk space and retry",
+                    records.limit());
             return false;
         }
         write(records);
@@ -212,10 +214,7 @@ public final class CatalogJournal {
         long wanted = end + toDeleteAll(end) + 2 * bytes + step;
         long usable = disk.usableBytes();
         if (wanted - allocated > usable) {
-            throw new NotWrittenException(
-                    "there is no room for catalog/" + journal.name() + ": " + (wanted - allocated)
-                            + " bytes are needed, and " + usable + " are left",
-                    null);
+            throw new NotWrittenException("catalog/" + journal.name(), wanted - allocated, usable);
         }
         journal.zero(allocated, wanted);
         allocated = Math.max(allocated, wanted);

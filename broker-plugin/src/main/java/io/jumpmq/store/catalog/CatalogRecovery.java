@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class CatalogRecovery {
     /** What is gone with a file of which nobody can tell what it held. */
     public static final String WITH_ALL =
-            ", with the queues, exchanges, bindings, users, permissions and policies in it";
+            "; the queues, exchanges, bindings, users, permissions and policies recorded there are lost";
 
     private final Disk disk;
     private final List<String> names;
@@ -105,8 +105,7 @@ public final class CatalogRecovery {
             damage.found(
                     Manifest.NAME,
                     0,
-                    "it names generation " + manifest.last() + ", and generation " + flushed.number()
-                            + " has been flushed");
+                    "it lists generation " + manifest.last() + ", but generation " + flushed.number() + " was flushed");
             return found(flushed.number(), false, 0, flushed);
         }
         return found(manifest.last(), false, manifest.snapshotBytes(), flushed);
@@ -117,7 +116,7 @@ public final class CatalogRecovery {
             return new Found(0, true, false, List.of(), Set.of(), null, false, 0);
         }
         if (!Segment.areOfVersion1(disk, names, name -> CatalogJournal.number(name))) {
-            damage.found(Manifest.NAME, 0, "the file is missing, and those that it should name are there");
+            damage.found(Manifest.NAME, 0, "the manifest is missing, but data files exist");
         }
         long snapshot =
                 names.stream().mapToLong(CatalogJournal::snapshotNumber).max().orElse(0);
@@ -142,7 +141,7 @@ public final class CatalogRecovery {
         if (names.contains(IncarnationFile.NAME)) {
             its = damage.attempt(() -> IncarnationFile.read(disk));
         } else if (!started.isEmpty()) {
-            damage.found(IncarnationFile.NAME, 0, "the file is missing; it named the node " + started());
+            damage.found(IncarnationFile.NAME, 0, "the file is missing; it identified node " + started());
         }
         if (its == null) {
             return started.size() == 1 ? started.values().iterator().next() : null;
@@ -153,7 +152,7 @@ public final class CatalogRecovery {
                 : its.equals(recorded) || recorded.endedBefore(its);
         if (!isKnown) {
             damage.found(
-                    IncarnationFile.NAME, 0, "it names the node " + its + ", and the catalog that of " + started());
+                    IncarnationFile.NAME, 0, "it identifies node " + its + ", but the catalog belongs to " + started());
         }
         return isKnown || recorded == null ? its : recorded;
     }
@@ -179,7 +178,7 @@ public final class CatalogRecovery {
                 damage.found(
                         name,
                         Math.min(file.size(), end),
-                        "it has " + file.size() + " bytes and had " + end + lost(file.size(), end));
+                        "it has " + file.size() + " bytes, expected " + end + lost(file.size(), end));
             }
             SegmentScan scan = new SegmentScan(file, generation, Segment.HEAD_BYTES, file.size());
             boolean more;
@@ -199,7 +198,7 @@ public final class CatalogRecovery {
                 damage.found(
                         name,
                         from,
-                        "there is no whole record, and more had been flushed"
+                        "corrupt or missing record in flushed data"
                                 + lost(from, more ? scan.nextOffset() : Math.max(end, from)));
             } while (more);
         }
@@ -217,7 +216,7 @@ public final class CatalogRecovery {
     private void decision(String name, SegmentScan scan) throws IOException {
         List<Change> part = Records.changes(scan.buffer(), scan.payloadAt(), scan.length());
         if (part == null) {
-            damage.found(name, scan.offset(), "a decision of the catalog makes no sense");
+            damage.found(name, scan.offset(), "invalid record of metadata changes");
             return;
         }
         part.forEach(change -> undecided.add(new Recorded(change, name, scan.offset())));
@@ -230,7 +229,7 @@ public final class CatalogRecovery {
 
     private void retract(String name, long offset) throws IOException {
         if (lastDecision < 0) {
-            damage.found(name, offset, "it takes back a decision that is not there");
+            damage.found(name, offset, "a rollback record has no preceding change");
             return;
         }
         changes.subList(lastDecision, changes.size()).clear();
@@ -257,7 +256,7 @@ public final class CatalogRecovery {
             case Records.CHANGE -> {
                 Change change = ChangeCodec.decode(scan.buffer().slice(scan.payloadAt() + 1, scan.length() - 1));
                 if (change == null) {
-                    damage.found(name, scan.offset(), "a change of the catalog makes no sense");
+                    damage.found(name, scan.offset(), "invalid metadata change");
                     return;
                 }
                 lastDecision = -1;
@@ -267,7 +266,7 @@ public final class CatalogRecovery {
             case Records.RETRACTED -> retract(name, scan.offset());
             case Records.QUEUE_DELETED -> queues.add(scan.buffer().getLong(scan.payloadAt() + 1));
             case Records.FLUSHED -> {}
-            default -> damage.found(name, scan.offset(), "a record of unknown type " + scan.type());
+            default -> damage.found(name, scan.offset(), "unknown record type " + scan.type());
         }
     }
 }

@@ -142,7 +142,7 @@ public final class JournalRecorder implements CatalogRecorder {
             begin(catalog.get());
             snapshotFailed = false;
         } catch (NotWrittenException e) {
-            LOG.warn("The catalog's journal goes on without a new snapshot for now: {}", e.getMessage());
+            LOG.warn("Cannot write a metadata snapshot; will retry: {}", e.getMessage());
             snapshotFailed = true;
             snapshotFailedNanos = nanoTime.getAsLong();
         } catch (IOException e) {

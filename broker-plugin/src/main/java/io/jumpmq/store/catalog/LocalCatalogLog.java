@@ -126,7 +126,7 @@ public final class LocalCatalogLog implements CatalogLog {
     private void watch() {
         for (Waiting one : waiting) {
             if (one.isLate) {
-                tellAll(one, new Outcome.Unknown("the disk is slow, and has not taken it in time"));
+                tellAll(one, new Outcome.Unknown("timed out waiting for the disk to flush the change"));
             }
             one.isLate = true;
         }

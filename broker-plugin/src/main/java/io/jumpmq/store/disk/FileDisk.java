@@ -48,7 +48,7 @@ public final class FileDisk implements Disk {
             Directories.create(directory);
             isMissing = false;
         } catch (IOException e) {
-            throw FileFailure.of(directory, "made", e);
+            throw FileFailure.of(directory, "created", e);
         }
     }
 
@@ -145,7 +145,7 @@ public final class FileDisk implements Disk {
             Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
             Directories.flush(directory);
         } catch (IOException e) {
-            throw FileFailure.of(file, "made or replaced", e);
+            throw FileFailure.of(file, "created or replaced", e);
         }
     }
 
@@ -168,7 +168,7 @@ public final class FileDisk implements Disk {
             }
             return known.getUsableSpace();
         } catch (IOException e) {
-            throw FileFailure.of(directory, "asked how much room it has", e);
+            throw FileFailure.of(directory, "checked for free space", e);
         }
     }
 
@@ -201,7 +201,7 @@ public final class FileDisk implements Disk {
                     throw FileFailure.of(path, "read", e);
                 }
                 if (read < 0) {
-                    throw new EOFException(path + " ends at " + position);
+                    throw new EOFException(path + " ends unexpectedly at offset " + position);
                 }
                 position += read;
             }
@@ -230,7 +230,7 @@ public final class FileDisk implements Disk {
             try {
                 channel.truncate(size);
             } catch (IOException e) {
-                throw FileFailure.of(path, "cut", e);
+                throw FileFailure.of(path, "truncated", e);
             }
         }
 

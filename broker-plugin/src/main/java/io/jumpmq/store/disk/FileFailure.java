@@ -26,9 +26,9 @@ public final class FileFailure {
         if (cause instanceof AccessDeniedException) {
             return "permission denied for user '" + System.getProperty("user.name") + "'";
         } else if (cause instanceof NoSuchFileException) {
-            return "it is not there";
+            return "no such file or directory";
         } else if (cause instanceof FileAlreadyExistsException || cause instanceof NotDirectoryException) {
-            return "it is no directory";
+            return "not a directory";
         }
         String reason = cause instanceof FileSystemException told ? told.getReason() : cause.getMessage();
         return reason == null ? cause.toString() : reason;

@@ -26,11 +26,10 @@ public record FileKey(@Nullable Object key) {
         try {
             found = of(file);
         } catch (IOException e) {
-            throw FileFailure.of(file, "found any more (was it deleted, or its directory moved or unmounted?)", e);
+            throw FileFailure.of(file, "found (it was deleted, or its directory was moved or unmounted)", e);
         }
         if (!found.equals(this)) {
-            throw new IOException(
-                    file + " is another file now than the one that was opened (was it replaced, or its directory?)");
+            throw new IOException(file + " or its directory was replaced while the file was open");
         }
     }
 }

@@ -10,4 +10,9 @@ public final class NotWrittenException extends IOException {
     public NotWrittenException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }
+
+    public NotWrittenException(String file, long needed, long free) {
+        super("not enough disk space for " + file + ": " + needed + " bytes needed, " + free
+                + " free; free disk space");
+    }
 }

@@ -18,7 +18,7 @@ public final class ProgressDisk extends ForwardingDisk {
 
     @Override
     public File create(String name, long size, ByteBuffer head) throws IOException {
-        reading.accept("makes " + folder + "/" + name + " of " + (size >> 20) + " MiB");
+        reading.accept("creating " + folder + "/" + name + " (" + (size >> 20) + " MiB)");
         return super.create(name, size, head);
     }
 
@@ -28,7 +28,7 @@ public final class ProgressDisk extends ForwardingDisk {
                 .filter(other -> suffix(other).equals(suffix(name)))
                 .sorted()
                 .toList();
-        String what = "reads " + folder + "/" + name + ", file " + (like.indexOf(name) + 1) + " of " + like.size();
+        String what = "reading " + folder + "/" + name + ", file " + (like.indexOf(name) + 1) + " of " + like.size();
         return new ForwardingFile(super.open(name)) {
             @Override
             public void read(ByteBuffer into, long at) throws IOException {

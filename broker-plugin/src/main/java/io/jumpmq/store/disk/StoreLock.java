@@ -49,7 +49,7 @@ public final class StoreLock implements Closeable {
         } catch (FileSystemException e) {
             throw new IOException(
                     FileFailure.text(directory, "used as the data directory", e)
-                            + ". The user that runs JumpMQ must own it and be able to write there; or "
+                            + ". The user that runs JumpMQ must own it and have write access; change that, or "
                             + orElse,
                     e);
         }

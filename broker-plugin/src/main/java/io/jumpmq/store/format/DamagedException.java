@@ -12,8 +12,8 @@ public final class DamagedException extends IOException {
 
     public DamagedException(String file, long offset, String what) {
         super(file + " is damaged at offset " + offset + ": " + what
-                + ". Nothing was changed. 'jumpmq store check' tells more; 'jumpmq store repair' gives up what cannot be"
-                + " read.");
+                + ". Nothing was changed. Run 'jumpmq store check' for details, then restore a backup or run"
+                + " 'jumpmq store repair' to discard the unreadable data.");
         this.file = file;
         this.offset = offset;
         this.what = what;

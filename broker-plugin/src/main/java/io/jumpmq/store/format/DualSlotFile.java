@@ -54,7 +54,7 @@ public final class DualSlotFile {
             long[] second = read(file, SECTOR);
             long[] counts = isLater(second, first) ? second : first;
             if (counts == null) {
-                throw new DamagedException(name, 0, "neither of its two notes is whole");
+                throw new DamagedException(name, 0, "both of its slots are corrupt");
             }
             return counts;
         }

@@ -78,7 +78,7 @@ public final class Segment {
     public static int checkHead(Disk.File file, long number) throws IOException {
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
         if (file.size() < HEAD_BYTES) {
-            throw new DamagedException(file.name(), file.size(), "it is shorter than its head");
+            throw new DamagedException(file.name(), file.size(), "the file header is truncated");
         }
         file.read(head, 0);
         head.flip();
@@ -87,14 +87,15 @@ public final class Segment {
         long told = head.getLong();
         int expected = Records.checksum(head);
         if (magic != MAGIC || head.getInt() != expected) {
-            throw new DamagedException(file.name(), 0, "its head is not one of the store's");
+            throw new DamagedException(file.name(), 0, "the file header is invalid");
         }
         if (version < OLDEST_VERSION || version > VERSION) {
-            throw new IOException(file.name() + " has format version " + version + ", and this JumpMQ knows versions "
-                    + OLDEST_VERSION + " to " + VERSION + ": use the JumpMQ that wrote it");
+            throw new IOException(
+                    file.name() + " has format version " + version + ", but this release reads only versions "
+                            + OLDEST_VERSION + " to " + VERSION + ": use the release that wrote it");
         }
         if (told != number) {
-            throw new DamagedException(file.name(), 0, "its head is that of number " + told);
+            throw new DamagedException(file.name(), 0, "the header belongs to file number " + told);
         }
         return version;
     }

@@ -1,3 +1,4 @@
+/** What all store files share: headers, checksummed records, manifests and flush watermarks. */
 @NullMarked
 package io.jumpmq.store.format;
 

@@ -206,7 +206,7 @@ public final class MessageIndex {
             index.visit(from, filter, (position, place, size, body) -> {
                 Segment segment = segments.get(place >>> Integer.SIZE);
                 if (segment == null) {
-                    throw new IllegalStateException("message " + position + " of queue " + queue + " is nowhere");
+                    throw new IllegalStateException("message " + position + " of queue " + queue + " is in no segment");
                 }
                 if (!found.isEmpty() && bytes[0] + size > maxBytes) {
                     return false;

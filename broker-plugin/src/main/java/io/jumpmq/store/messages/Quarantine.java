@@ -42,7 +42,7 @@ public final class Quarantine {
         TreeMap<Long, DamagedMessage> ofQueue = byQueue.get(queue);
         DamagedMessage found = ofQueue == null ? null : ofQueue.get(position);
         if (found == null) {
-            throw new IllegalArgumentException("message " + position + " of queue " + queue + " is well");
+            throw new IllegalArgumentException("message " + position + " of queue " + queue + " is not quarantined");
         }
         return found;
     }

@@ -96,7 +96,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
                 prepare(size);
             } catch (IOException e) {
                 if (!noRoom) {
-                    LOG.warn("The next segment cannot be made, publishers have to wait: {}", e.getMessage());
+                    LOG.warn("Cannot create the next message segment; publishers are blocked: {}", e.getMessage());
                 }
                 noRoom = true;
             } finally {
@@ -116,7 +116,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             }
         }
         if (noRoom) {
-            LOG.info("There is room on the disk again");
+            LOG.info("Disk space is available again for message segments");
         }
         noRoom = false;
     }
@@ -125,10 +125,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         String name = Segment.name(number);
         long usable = disk.usableBytes();
         if (usable < size) { // Not found out by filling what others need, too.
-            throw new NotWrittenException(
-                    "there is no room for messages/" + name + ": " + size + " bytes are needed, and " + usable
-                            + " are left; make room on the disk",
-                    null);
+            throw new NotWrittenException("messages/" + name, size, usable);
         }
         return disk.create(name, size, Segment.head(number));
     }
@@ -139,7 +136,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             try {
                 chore.run();
             } catch (IOException e) {
-                LOG.warn("A file of the store could not be dealt with: {}", e.getMessage());
+                LOG.warn("A background operation on a store file failed: {}", e.getMessage());
             }
         });
     }
@@ -161,7 +158,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             orderIsStuck = false;
         } catch (IOException e) {
             if (!orderIsStuck) {
-                LOG.warn("Space cannot be given back for now, which is tried again: {}", e.getMessage());
+                LOG.warn("Cannot reclaim disk space; will retry: {}", e.getMessage());
             }
             orderIsStuck = true;
         }
@@ -177,7 +174,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         try {
             usableBytes = disk.usableBytes();
         } catch (IOException e) {
-            LOG.warn("Cannot measure the free disk space, the last figure is used: {}", e.getMessage());
+            LOG.warn("Cannot measure free disk space; using the last value: {}", e.getMessage());
         }
     }
 
@@ -206,7 +203,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException e) {
-            LOG.warn("A file of the store could not be closed: {}", e.getMessage());
+            LOG.warn("Cannot close a store file: {}", e.getMessage());
         }
     }
 }

@@ -87,7 +87,7 @@ public final class SegmentRecovery {
         } else {
             isAdopted = Segment.areOfVersion1(disk, names, Segment::number);
             if (!isAdopted) {
-                damage.found(Manifest.NAME, 0, "the file is missing, and those that it should name are there");
+                damage.found(Manifest.NAME, 0, "the manifest is missing, but data files exist");
             }
             openAll(numbers.get(0), numbers.get(numbers.size() - 1));
         }
@@ -108,8 +108,7 @@ public final class SegmentRecovery {
             damage.found(
                     Manifest.NAME,
                     0,
-                    "its last segment is " + manifest.last() + ", and segment " + flushed.number()
-                            + " has been flushed");
+                    "its last segment is " + manifest.last() + ", but segment " + flushed.number() + " was flushed");
         }
         Manifest counts = new Manifest(manifest.first(), Math.max(manifest.last(), flushed.number()), 0);
         openAll(counts.first(), counts.last());
@@ -125,7 +124,7 @@ public final class SegmentRecovery {
             if (!names.contains(name)) {
                 if (number < last || number <= flushed.number()) { // Else a start was cut short that began it anew.
                     long end = Math.max(toldEnd(number), flushed.endIn(number));
-                    damage.found(name, 0, "the file is missing, with all that it held from offset 0 to " + end);
+                    damage.found(name, 0, "the file is missing; it held data from offset 0 to " + end);
                 }
                 continue;
             }
@@ -153,7 +152,7 @@ public final class SegmentRecovery {
                 segment.file.close();
                 found.remove(i);
             } else {
-                damage.found(segment.file.name(), scan.offset(), "the record that it starts with is not whole");
+                damage.found(segment.file.name(), scan.offset(), "its first record is corrupt");
             }
         }
     }
@@ -166,14 +165,14 @@ public final class SegmentRecovery {
             damage.found(
                     segment.file.name(),
                     start.offset(),
-                    "it follows on an end of segment " + in.getLong(at) + " at " + end + ", which makes no sense");
+                    "invalid start record: it says that segment " + in.getLong(at) + " ends at offset " + end);
             return;
         }
         if (end > before.capacity) {
             damage.found(
                     before.file.name(),
                     before.capacity,
-                    "the file ends here; it had more, from offset " + before.capacity + " to " + end);
+                    "the file is truncated; data is missing from offset " + before.capacity + " to " + end);
         }
         before.end = end;
     }
@@ -218,7 +217,7 @@ public final class SegmentRecovery {
         try {
             SegmentSummary.read(content, new Filling(segment));
         } catch (BufferUnderflowException e) {
-            damage.found(name, 0, "it makes no sense; it may be deleted");
+            damage.found(name, 0, "invalid segment summary; it is safe to delete this file");
         }
         segment.summary.take(); // Filling has made it once more, which would double what a backlog takes.
         return true;
@@ -246,8 +245,8 @@ public final class SegmentRecovery {
             damage.found(
                     segment.file.name(),
                     from,
-                    "there is no whole record from offset " + from + " to "
-                            + (more ? scan.nextOffset() : Math.max(min, from)) + ", and more had been flushed");
+                    "corrupt or missing records from offset " + from + " to "
+                            + (more ? scan.nextOffset() : Math.max(min, from)) + ", in flushed data");
         } while (more);
         segment.end = hasEnd ? segment.end : scan.offset();
     }
@@ -299,7 +298,7 @@ public final class SegmentRecovery {
             ByteBuffer in = scan.buffer();
             int at = scan.payloadAt();
             if (scan.length() < Records.minLength(in, at)) {
-                damage.found(segment.file.name(), scan.offset(), "a record makes no sense");
+                damage.found(segment.file.name(), scan.offset(), "invalid record");
                 return;
             }
             switch (scan.type()) {
@@ -325,14 +324,14 @@ public final class SegmentRecovery {
                 case Records.RETURNED -> returned(in.getLong(at + 1), in.getLong(at + 9), in.getInt(at + 17));
                 case Records.SEEN -> log.index().of(in.getLong(at + 1)).seen = in.getLong(at + 9);
                 case Records.START, Records.FLUSHED, Records.STOPPED -> {}
-                default -> damage.found(segment.file.name(), scan.offset(), "a record of unknown type " + scan.type());
+                default -> damage.found(segment.file.name(), scan.offset(), "unknown record type " + scan.type());
             }
         }
 
         private void message(SegmentScan scan, ByteBuffer in, int at) throws IOException {
             Integer body = Records.bodyBytes(in, at, scan.length());
             if (body == null) {
-                damage.found(segment.file.name(), scan.offset(), "the message makes no sense");
+                damage.found(segment.file.name(), scan.offset(), "invalid message record");
             } else if ((in.get(at + 1) & Records.PERSISTENT) != 0) {
                 message(in.getLong(at + 2), in.getLong(at + 10), scan.offset(), scan.size(), body, in.getInt(at + 26));
             }

@@ -360,8 +360,8 @@ public final class DiskRaftStore implements RaftStore {
         RaftLogFile before = log;
         makeSpare();
         if (spare == null) {
-            throw new IOException("there is no room for consensus/" + Segment.name(log.number + 1)
-                    + ", which a new snapshot needs; make room on the disk");
+            throw new IOException("not enough disk space for consensus/" + Segment.name(log.number + 1)
+                    + ", which a Raft snapshot needs; free disk space");
         }
         log = spare;
         spare = null;

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 public final class RaftRecovery {
     /** Why a log that has lost something is of no use, and what to do. */
     public static final String UNSAFE =
-            ". With it the node could vote twice in a term, or deny what it has agreed to. A repair makes it a new"
-                    + " node on its own that keeps its queues and their messages; have the cluster forget the old one";
+            ". The node could vote twice in a term or lose committed entries. A repair turns it into a new standalone"
+                    + " node that keeps its queues and messages; then remove the old node with 'jumpmq cluster forget'";
 
     private final Disk disk;
     private final DamageHandler damage;
@@ -92,7 +92,7 @@ public final class RaftRecovery {
         List<String> names = disk.list();
         if (!names.contains(Manifest.NAME)) {
             if (names.stream().anyMatch(name -> Segment.number(name) > 0)) {
-                damage.found(Manifest.NAME, 0, "the file is missing, and those that it should name are there" + UNSAFE);
+                damage.found(Manifest.NAME, 0, "the manifest is missing, but data files exist" + UNSAFE);
             }
             return;
         }
@@ -125,12 +125,12 @@ public final class RaftRecovery {
         SegmentScan scan = new SegmentScan(file, found.generation, Segment.HEAD_BYTES, file.size());
         while (scan.next()) {
             if (!isTaken(scan.buffer().slice(scan.payloadAt(), scan.length()))) {
-                damage.found(file.name(), scan.offset(), "a record that does not follow from those before it" + UNSAFE);
+                damage.found(file.name(), scan.offset(), "invalid or out-of-order record" + UNSAFE);
                 return;
             }
         }
         if (scan.offset() < end || scan.isMoreKnownFlushed()) {
-            damage.found(file.name(), scan.offset(), "there is no whole record, and more had been flushed" + UNSAFE);
+            damage.found(file.name(), scan.offset(), "corrupt or missing record in flushed data" + UNSAFE);
         }
     }
 

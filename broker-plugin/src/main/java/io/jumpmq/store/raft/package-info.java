@@ -1,3 +1,4 @@
+/** A cluster member's Raft log, vote and snapshot on disk, for MicroRaft. */
 @NullMarked
 package io.jumpmq.store.raft;
 

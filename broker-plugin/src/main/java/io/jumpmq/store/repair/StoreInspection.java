@@ -100,16 +100,16 @@ public final class StoreInspection implements AutoCloseable {
      */
     public static StoreInspection open(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
-            throw new IOException("there is no store in " + directory + ": it is no directory");
+            throw new IOException("there is no store in " + directory + ": not a directory");
         }
         if (!Files.isReadable(directory) || !Files.isExecutable(directory)) {
-            throw FileFailure.of(directory, "looked into", new AccessDeniedException(directory.toString()));
+            throw FileFailure.of(directory, "read", new AccessDeniedException(directory.toString()));
         }
         if (!Files.exists(directory.resolve("messages")) && !Files.exists(directory.resolve("catalog"))) {
             throw new IOException(
-                    "there is no store in " + directory + ": neither a directory messages nor one catalog");
+                    "there is no store in " + directory + ": it has no 'messages' or 'catalog' directory");
         }
-        StoreLock lock = StoreLock.take(directory, "give a copy of it as DIRECTORY");
+        StoreLock lock = StoreLock.take(directory, "run this command on a copy");
         return new StoreInspection(lock, StoreDisks.of(directory));
     }
 
@@ -196,7 +196,7 @@ public final class StoreInspection implements AutoCloseable {
                     .forEach((recorded, why) -> refused.add(new Finding(
                             "catalog/" + recorded.file(),
                             recorded.offset(),
-                            "this change cannot be made: " + why,
+                            "cannot replay this change: " + why,
                             Effect.REFUSED)));
             for (Finding finding : refused) {
                 findings.add(new Finding(
@@ -275,7 +275,7 @@ public final class StoreInspection implements AutoCloseable {
                     scan.offset(),
                     scan.size(),
                     RecordFormatter.type(in, scan.payloadAt()),
-                    what.isEmpty() ? "makes no sense" : what);
+                    what.isEmpty() ? "invalid" : what);
         }
 
         /** Of a segment that is gone its summary may be there, and name what it held. */
@@ -302,8 +302,7 @@ public final class StoreInspection implements AutoCloseable {
                 findings.add(new Finding(path, message.offset(), what, Effect.SET_ASIDE));
             }
             if (lost.isEmpty()) {
-                findings.add(new Finding(
-                        path, from, "there is no whole record; nothing of what was here is needed", Effect.HARMLESS));
+                findings.add(new Finding(path, from, "corrupt record; its data is no longer needed", Effect.HARMLESS));
             }
         }
 
@@ -327,7 +326,7 @@ public final class StoreInspection implements AutoCloseable {
                 String what = RecordFormatter.what(in, Records.ENVELOPE, payload, this::queue);
                 return what.isEmpty()
                         ? ""
-                        : "; it looks like: " + RecordFormatter.type(in, Records.ENVELOPE) + " " + what;
+                        : "; the record appears to be: " + RecordFormatter.type(in, Records.ENVELOPE) + " " + what;
             }
         }
 
@@ -343,7 +342,7 @@ public final class StoreInspection implements AutoCloseable {
 
         @Override
         public Disk.File take(long number, long size) throws IOException {
-            throw new IOException("nothing is written here");
+            throw new IOException("an inspection is read-only");
         }
 
         @Override

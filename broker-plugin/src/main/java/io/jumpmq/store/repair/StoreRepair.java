@@ -161,8 +161,8 @@ final class StoreRepair {
         told.add(new Finding(
                 "catalog/" + IncarnationFile.NAME,
                 0,
-                "this is a new node now, on its own; have the cluster forget node "
-                        + (before == null ? "that it was" : before),
+                "this is now a new standalone node; remove the old node" + (before == null ? "" : " " + before)
+                        + " with 'jumpmq cluster forget'",
                 Effect.HARMLESS));
         return told;
     }
@@ -209,13 +209,13 @@ final class StoreRepair {
         List<Finding> told = new ArrayList<>();
         for (Change change : replay.restore(messagesOfUnknown())) {
             told.add(new Finding(
-                    "catalog/" + Manifest.NAME, 0, "made in place of what is lost: " + change, Effect.HARMLESS));
+                    "catalog/" + Manifest.NAME, 0, "created to replace lost data: " + change, Effect.HARMLESS));
         }
         replay.refused()
                 .forEach((recorded, why) -> told.add(new Finding(
                         "catalog/" + recorded.file(),
                         recorded.offset(),
-                        "given up with what is lost: " + why,
+                        "discarded because it depends on lost data: " + why,
                         Effect.HARMLESS)));
         long newest = found.catalog().generation();
         for (String name : catalogDisk.list()) {

@@ -1,3 +1,4 @@
+/** Checks, dumps and repairs a data directory that no server is using. */
 @NullMarked
 package io.jumpmq.store.repair;
 

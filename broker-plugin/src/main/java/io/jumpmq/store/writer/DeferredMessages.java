@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Messages that wait for room on the disk, in their order. For the writing thread. */
-public final class DeferredMessages {
+final class DeferredMessages {
     private final Map<Place, Deferred> waiting = new LinkedHashMap<>();
 
     private record Place(QueueLog log, long position) {}

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /** Reads messages back for their queues. For the reading thread. */
-public final class MessageLoader {
+final class MessageLoader {
     private final SlotReader reader;
     private final boolean stopsAtDamage;
     private final StoreCounters counters;
@@ -21,7 +21,7 @@ public final class MessageLoader {
      * @param stopsAtDamage whether a queue stops at an unreadable message instead of skipping it
      * @param onDamage told of messages that cannot be read, and that nobody knew of
      */
-    public MessageLoader(
+    MessageLoader(
             SlotReader reader,
             boolean stopsAtDamage,
             StoreCounters counters,

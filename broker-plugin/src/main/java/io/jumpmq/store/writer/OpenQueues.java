@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The queues that have a log here, and those that had one until their deletion is flushed; by their ids. */
-public final class OpenQueues {
+final class OpenQueues {
     private final Map<Long, LogListener> listeners = new ConcurrentHashMap<>();
 
     /** Deleted queues whose deletion is not flushed yet. */
@@ -20,19 +20,19 @@ public final class OpenQueues {
     private List<Long> deletedLately = new ArrayList<>();
 
     /** A queue is there. Any thread. */
-    public void open(long queue, LogListener listener) {
+    void open(long queue, LogListener listener) {
         listeners.put(queue, listener);
     }
 
     /** Any thread. */
-    public Set<Long> ids() {
+    Set<Long> ids() {
         Set<Long> ids = new HashSet<>(listeners.keySet());
         ids.addAll(deleted);
         return ids;
     }
 
     /** A message, for operators. Any thread. */
-    public String describe(DamagedMessage message) {
+    String describe(DamagedMessage message) {
         LogListener queue = listeners.get(message.queue());
         return "message " + message.position() + " of " + (queue == null ? "queue " + message.queue() : queue)
                 + ", messages/" + message.file() + " at offset " + message.offset();

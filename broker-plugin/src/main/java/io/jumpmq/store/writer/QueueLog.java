@@ -9,7 +9,7 @@ import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.store.messages.DeliveryState;
 
 /** One queue's part of the log: notes what is to be done; it is handed over when the loop's turn ends. */
-public final class QueueLog implements MessageLog {
+final class QueueLog implements MessageLog {
     final long queue;
     final LogListener listener;
     private final WriteBatcher outbox;
@@ -17,7 +17,7 @@ public final class QueueLog implements MessageLog {
     /** Up to which position this queue is durable when what is being written is; -1: no change. For the writing thread. */
     long durableTo = -1;
 
-    public QueueLog(long queue, LogListener listener, WriteBatcher outbox) {
+    QueueLog(long queue, LogListener listener, WriteBatcher outbox) {
         this.queue = queue;
         this.listener = listener;
         this.outbox = outbox;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Makes durable what is written, and tells whoever waits for that. Under load on a thread of its own, all that has come together
  * meanwhile with one call; or each so often, and then nobody waits for it.
  */
-public final class StoreFlusher {
+final class StoreFlusher {
     /** Less than this the writing thread flushes itself. */
     private static final long LITTLE_BYTES = 64 << 10;
 
@@ -49,12 +49,12 @@ public final class StoreFlusher {
         this.onEnd = onEnd;
     }
 
-    public void start() {
+    void start() {
         thread.start();
     }
 
     /** Waits no more between flushes. Any thread. */
-    public void stop() {
+    void stop() {
         stopping.countDown();
     }
 
@@ -102,12 +102,12 @@ public final class StoreFlusher {
     }
 
     /** What is to be flushed next; null: nothing. */
-    public @Nullable WriteResult poll() {
+    @Nullable WriteResult poll() {
         return written.poll();
     }
 
     /** Makes durable what was written in a round, and in those since; whether there is more to come. */
-    public boolean flushRound(WriteResult first) throws IOException {
+    boolean flushRound(WriteResult first) throws IOException {
         List<WriteResult> batch = new ArrayList<>();
         batch.add(first);
         written.drainTo(batch);

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
  * What is seen to between rounds of writing: summaries of segments, segments that are of no use any more, damage, the files, and
  * room on the disk. For the writing thread.
  */
-public final class StoreMaintenance {
+final class StoreMaintenance {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
     private static final long CHECK_MILLIS = 1_000;
 
@@ -29,17 +29,17 @@ public final class StoreMaintenance {
     }
 
     /** Whether publishers have to wait for room. Any thread. */
-    public boolean isLowOnDisk() {
+    boolean isLowOnDisk() {
         return catalogIsFull || context.files().isLowOnDisk(diskLimitBytes);
     }
 
     /** When less is free, publishers wait. Any thread. */
-    public long diskLimitBytes() {
+    long diskLimitBytes() {
         return diskLimitBytes;
     }
 
     /** The new limit is in effect when this returns. Any thread. */
-    public void limitDisk(long bytes) {
+    void limitDisk(long bytes) {
         context.files().measure();
         diskLimitBytes = bytes;
     }
@@ -66,8 +66,8 @@ public final class StoreMaintenance {
     private void tellOfDamage() {
         for (DamagedMessage message : context.segments().index().quarantine().news()) {
             LOG.error(
-                    "A message cannot be read any more and is set aside: {}. What is left of it is kept until its queue is"
-                            + " purged or deleted; 'jumpmq store check' tells more",
+                    "Quarantined an unreadable message: {}. Its bytes are kept until the queue is purged or deleted."
+                            + " Check the disk; 'jumpmq store check' shows details",
                     queues.describe(message));
         }
     }
@@ -95,14 +95,14 @@ public final class StoreMaintenance {
         try {
             context.journal().extend();
             if (catalogIsFull) {
-                LOG.info("There is room for the catalog again");
+                LOG.info("Disk space is available again for metadata");
             }
             catalogIsFull = false;
         } catch (IOException e) {
             if (!catalogIsFull) {
                 LOG.warn(
-                        "Queues, exchanges, bindings and the like can be deleted and soon not be added, publishers have"
-                                + " to wait: {}",
+                        "Cannot extend the metadata journal; publishers are blocked and declarations will soon be"
+                                + " refused, but deletions still work: {}",
                         e.getMessage());
             }
             catalogIsFull = true;

@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes what loops hand over, in rounds: all that has come by then. It alone writes to {@link MessageSegments}. */
-public final class StoreWriter {
+final class StoreWriter {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
     private static final int MAILBOX_CHUNK = 1024;
     private static final long IDLE_MILLIS = 500;
@@ -71,7 +71,7 @@ public final class StoreWriter {
     private record Stop(Map<Long, Long> seen) {}
 
     /** What it does after a round. */
-    public enum Next {
+    enum Next {
         GO_ON,
         /** There was nothing to do. */
         WAIT,
@@ -97,32 +97,32 @@ public final class StoreWriter {
         this.maintenance = maintenance;
     }
 
-    public void start() {
+    void start() {
         thread.start();
     }
 
-    public boolean isAlive() {
+    boolean isAlive() {
         return thread.isAlive();
     }
 
     // Any thread.
 
-    public void take(WriteBatch work) {
+    void take(WriteBatch work) {
         post(work, work.isAwaited);
     }
 
     /** Has something run when what the catalog's journal has by now is flushed. */
-    public void whenFlushed(Runnable action) {
+    void whenFlushed(Runnable action) {
         post(new CatalogWritten(action), true);
     }
 
     /** Messages could not be read: they are set aside. */
-    public void quarantine(QueueLog log, List<Slot> slots) {
+    void quarantine(QueueLog log, List<Slot> slots) {
         post(new Unread(log, slots), true);
     }
 
     /** Writes what was handed over, and ends. */
-    public void stop(Map<Long, Long> seen) {
+    void stop(Map<Long, Long> seen) {
         post(new Stop(seen), true);
     }
 
@@ -181,7 +181,7 @@ public final class StoreWriter {
     }
 
     /** Writes what has come. */
-    public Next writeRound() throws IOException {
+    Next writeRound() throws IOException {
         WriteRound round = rounds.get();
         round.resumeDeferred(ROUND_BYTES);
         Object next = mailbox.poll();
@@ -244,8 +244,8 @@ public final class StoreWriter {
     private void end(WriteRound round, Stop stop) throws IOException {
         round.stop();
         if (!context.segments().stop(stop.seen)) {
-            LOG.warn("The disk is full: the next start will be as after a crash, and deliver again what was"
-                    + " acknowledged last");
+            LOG.warn("Cannot record a clean shutdown: the disk is full. Recently acknowledged messages will be"
+                    + " redelivered after the next start. Free disk space before restarting");
         }
         context.journal().noteFlushed();
         pass(round);

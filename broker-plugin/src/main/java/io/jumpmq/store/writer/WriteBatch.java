@@ -6,7 +6,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** A batch of what one loop wants of the log, in order. Handed to the writer thread as a whole, so it holds only immutable values. */
-public final class WriteBatch {
+final class WriteBatch {
     static final byte APPEND = 1;
     static final byte APPEND_PERSISTENT = 2;
     static final byte DELETE = 3;
@@ -33,7 +33,7 @@ public final class WriteBatch {
     int size;
 
     /** About how much memory it keeps from being freed. */
-    public long bytes;
+    long bytes;
 
     /** Whether somebody waits for it, if only for its memory: nobody does for deletions. */
     boolean isAwaited;

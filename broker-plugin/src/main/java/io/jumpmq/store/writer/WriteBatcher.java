@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Batches what the queues of one loop want of the log during a turn. Belongs to the loop. */
-public final class WriteBatcher {
+final class WriteBatcher {
     private final Loop loop;
     private final Consumer<WriteBatch> handOver;
     private final Runnable atTurnEnd = this::handOver;
@@ -16,7 +16,7 @@ public final class WriteBatcher {
     /** Turns are much like the one before: with few messages each, an array for many would cost more than they do. */
     private int expected = 1;
 
-    public WriteBatcher(Loop loop, Consumer<WriteBatch> handOver) {
+    WriteBatcher(Loop loop, Consumer<WriteBatch> handOver) {
         this.loop = loop;
         this.handOver = handOver;
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param last whether the store stops with it
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
-public record WriteResult(
+record WriteResult(
         @Nullable Commit commit,
         boolean journal,
         List<QueueLog> logs,

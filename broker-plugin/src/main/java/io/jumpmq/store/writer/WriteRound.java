@@ -16,7 +16,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** One round of writing: what loops want of the log goes to the segments, or is deferred. For the writing thread. */
-public final class WriteRound {
+final class WriteRound {
     private final MessageSegments segments;
     private final DeferredMessages deferred;
     private final OpenQueues queues;
@@ -31,7 +31,7 @@ public final class WriteRound {
     private long bytes;
     private int awaited;
 
-    public WriteRound(
+    WriteRound(
             MessageSegments segments,
             DeferredMessages deferred,
             OpenQueues queues,

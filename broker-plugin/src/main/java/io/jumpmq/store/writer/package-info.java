@@ -1,3 +1,4 @@
+/** The threads that write, flush and load messages for the queues, with group commit. */
 @NullMarked
 package io.jumpmq.store.writer;
 

@@ -419,7 +419,7 @@ class CatalogJournalTest {
         journal[new String(journal, ISO_8859_1).indexOf("import-0")] ^= 1;
         List<String> findings = new ArrayList<>();
         CatalogRecovery.Found found = CatalogRecovery.read(damaged, (file, offset, what) -> findings.add(what));
-        assertThat(findings).anyMatch(what -> what.contains("takes back a decision that is not there"));
+        assertThat(findings).anyMatch(what -> what.contains("a rollback record has no preceding change"));
         assertThat(found.plain())
                 .anyMatch(change -> change instanceof Change.QueueDeclared queue
                         && queue.name().equals("before"))
@@ -445,7 +445,7 @@ class CatalogJournalTest {
             assertThatThrownBy(() -> new Subject(swapped))
                     .isInstanceOf(DamagedException.class)
                     .hasMessageContaining(IncarnationFile.NAME)
-                    .hasMessageContaining("it names the node");
+                    .hasMessageContaining("it identifies node");
         }
     }
 }

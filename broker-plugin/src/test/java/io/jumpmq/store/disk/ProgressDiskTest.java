@@ -23,6 +23,7 @@ class ProgressDiskTest {
         }
         assertThat(told)
                 .containsExactly(
-                        "reads messages/2.log, file 2 of 2, at 0 MiB", "reads messages/2.log, file 2 of 2, at 2 MiB");
+                        "reading  messages/2.log, file 2 of 2, at 0 MiB",
+                        "reading  messages/2.log, file 2 of 2, at 2 MiB");
     }
 }

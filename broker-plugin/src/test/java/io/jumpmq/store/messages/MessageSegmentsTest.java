@@ -527,7 +527,7 @@ public class MessageSegmentsTest {
         List<String> before = new ArrayList<>(disk.list());
         assertThatThrownBy(() -> MessageSegments.open(disk, supply(disk), SEGMENT))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("has format version 9, and this JumpMQ knows versions 1 to 2");
+                .hasMessageContaining("has format version 9, but this release reads only versions 1 to 2");
         assertThat(disk.list()).isEqualTo(before);
     }
 

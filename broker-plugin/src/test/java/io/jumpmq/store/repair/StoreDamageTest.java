@@ -372,7 +372,7 @@ class StoreDamageTest {
         journal.close();
         assertThatThrownBy(() -> new Outcome(files.copy()))
                 .isInstanceOf(DamagedException.class)
-                .hasMessageContaining("a message of queue 3, of which the catalog has never heard");
+                .hasMessageContaining("a message of queue 3, which the catalog has no record of");
         try (StoreInspection store = StoreInspection.open(() -> {}, files.disks())) {
             assertThat(store.repair()).anyMatch(finding -> finding.what().contains("recovered-3"));
         }
