@@ -63,8 +63,9 @@ public final class CatalogJournal {
     private volatile long flushedEnd;
     private long toldFlushed;
 
-    @SuppressWarnings("NullAway.Init") // Only open() makes one, and begins a generation at once.
-    private CatalogJournal(Disk disk, long step, long generation) throws IOException {
+    /** A journal whose first {@link #snapshot} begins the generation after this one. */
+    @SuppressWarnings("NullAway.Init") // The first snapshot opens the file.
+    public CatalogJournal(Disk disk, long generation, long step) throws IOException {
         this.disk = disk;
         this.manifest = Manifest.open(disk);
         this.watermark = Watermark.open(disk);
@@ -83,12 +84,7 @@ public final class CatalogJournal {
             // Of an old format, what was found is taken on: the first snapshot begins a generation of it.
             new Manifest(found.generation(), found.generation(), 0).create(disk);
         }
-        return after(disk, found.generation(), step);
-    }
-
-    /** A journal that goes on behind a generation, whatever there is of it, with the next {@link #snapshot}. */
-    public static CatalogJournal after(Disk disk, long generation, long step) throws IOException {
-        return new CatalogJournal(disk, step, generation);
+        return new CatalogJournal(disk, found.generation(), step);
     }
 
     /** The generation in a file's name; 0 when it is not one of the catalog's. */

@@ -115,7 +115,7 @@ public final class CatalogRecovery {
         if (newest == 0) {
             return new Found(0, true, false, List.of(), Set.of(), null, false, 0);
         }
-        if (!Segment.areOfVersion1(disk, names, name -> CatalogJournal.number(name))) {
+        if (!Segment.areOfVersion1(disk, names, CatalogJournal::number)) {
             damage.found(Manifest.NAME, 0, "the manifest is missing, but data files exist");
         }
         long snapshot =

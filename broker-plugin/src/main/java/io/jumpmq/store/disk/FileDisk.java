@@ -4,14 +4,12 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** A directory of the file system. What goes wrong is told with the file's name. */
 public final class FileDisk implements Disk {
@@ -24,8 +22,6 @@ public final class FileDisk implements Disk {
 
     /** Whether the directory may have to be made before the first file. */
     private boolean isMissing;
-
-    private volatile @Nullable FileStore fileStore;
 
     private FileDisk(Path directory, boolean isMissing) {
         this.directory = directory;
@@ -160,16 +156,11 @@ public final class FileDisk implements Disk {
 
     @Override
     public long usableBytes() throws IOException {
-        try {
-            FileStore known = fileStore;
-            if (known == null) {
-                known = Files.getFileStore(directory); // Reads the table of all that is mounted.
-                fileStore = known;
-            }
-            return known.getUsableSpace();
-        } catch (IOException e) {
-            throw FileFailure.of(directory, "checked for free space", e);
+        long usable = directory.toFile().getUsableSpace(); // FileStore fails in a chroot, which lists no mount point.
+        if (usable == 0 && directory.toFile().getTotalSpace() == 0) { // File reports a failure as 0.
+            throw new IOException("cannot read the free disk space of " + directory + ": check that it exists");
         }
+        return usable;
     }
 
     private static void writeFully(FileChannel channel, ByteBuffer from, long at) throws IOException {

@@ -17,7 +17,7 @@ public final class Varints {
     private int size;
 
     /** Appends a number. Not thread-safe. */
-    public void put(long number) {
+    public Varints put(long number) {
         if (size + MAX_BYTES > bytes.length) {
             bytes = Arrays.copyOf(bytes, 2 * (size + MAX_BYTES));
         }
@@ -27,6 +27,7 @@ public final class Varints {
             rest >>>= 7;
         }
         bytes[size++] = (byte) rest;
+        return this;
     }
 
     /** All that was put, which takes no memory here any more. */

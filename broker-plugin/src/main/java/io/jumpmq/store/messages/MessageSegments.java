@@ -81,7 +81,7 @@ public final class MessageSegments {
     private long toldFlushed;
 
     @SuppressWarnings("NullAway.Init") // What begin() sets is not used before.
-    private MessageSegments(Disk disk, Supply supply, long segmentBytes) {
+    MessageSegments(Disk disk, Supply supply, long segmentBytes) {
         this.disk = disk;
         this.supply = supply;
         this.segmentBytes = segmentBytes;
@@ -97,11 +97,6 @@ public final class MessageSegments {
         SegmentRecovery found = SegmentRecovery.read(disk, supply, segmentBytes, DamageHandler.REFUSED);
         found.log().begin(found);
         return found.log();
-    }
-
-    /** A log that nothing is known of yet, to be filled with what is found. */
-    static MessageSegments empty(Disk disk, Supply supply, long segmentBytes) {
-        return new MessageSegments(disk, supply, segmentBytes);
     }
 
     /** Goes on behind what was found, which is in this log already: in a new segment. */

@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds what the files of the message log hold, and fills a log with it. Changes nothing before {@link #settle}: a start and
@@ -50,7 +49,7 @@ public final class SegmentRecovery {
      */
     public static SegmentRecovery read(
             Disk disk, MessageSegments.Supply supply, long segmentBytes, DamageHandler damage) throws IOException {
-        SegmentRecovery recovery = new SegmentRecovery(disk, MessageSegments.empty(disk, supply, segmentBytes), damage);
+        SegmentRecovery recovery = new SegmentRecovery(disk, new MessageSegments(disk, supply, segmentBytes), damage);
         recovery.read();
         return recovery;
     }
@@ -266,17 +265,13 @@ public final class SegmentRecovery {
             disk.delete(name + SegmentSummary.SUFFIX);
             disk.delete(name);
         }
-        Segment last = last();
-        if (last != null) {
+        if (!found.isEmpty()) {
+            Segment last = found.get(found.size() - 1);
             last.file.truncate(last.end);
             last.capacity = last.end;
             last.file.flush();
         }
         found.stream().filter(this::wasRead).forEach(log.segments()::addSealed);
-    }
-
-    private @Nullable Segment last() {
-        return found.isEmpty() ? null : found.get(found.size() - 1);
     }
 
     /** Closes the files; for who does not go on. */

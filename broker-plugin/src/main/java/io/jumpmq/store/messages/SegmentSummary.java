@@ -47,49 +47,32 @@ public final class SegmentSummary {
     }
 
     static void message(Varints out, long queue, long position, long offset, int size, int body, int deliveries) {
-        out.put(Records.MESSAGE);
-        out.put(queue);
-        out.put(position);
-        out.put(offset / Records.ALIGNMENT);
-        out.put(size / Records.ALIGNMENT);
-        out.put(body);
+        out.put(Records.MESSAGE).put(queue).put(position);
+        out.put(offset / Records.ALIGNMENT).put(size / Records.ALIGNMENT).put(body);
         out.put(Integer.toUnsignedLong(deliveries));
     }
 
     static void deleted(Varints out, long queue, long position) {
-        out.put(Records.DELETED);
-        out.put(queue);
-        out.put(position);
+        out.put(Records.DELETED).put(queue).put(position);
     }
 
     static void rangeDeleted(Varints out, long queue, long first, long last) {
-        out.put(Records.RANGE_DELETED);
-        out.put(queue);
-        out.put(first);
-        out.put(last);
+        out.put(Records.RANGE_DELETED).put(queue).put(first).put(last);
     }
 
     static void queueDeleted(Varints out, long queue) {
-        out.put(Records.QUEUE_DELETED);
-        out.put(queue);
+        out.put(Records.QUEUE_DELETED).put(queue);
     }
 
     static void returned(Varints out, long queue, long position, int deliveries) {
-        out.put(Records.RETURNED);
-        out.put(queue);
-        out.put(position);
-        out.put(deliveries);
+        out.put(Records.RETURNED).put(queue).put(position).put(deliveries);
     }
 
     static void damaged(Varints out, DamagedMessage message, long offset, int size, int body) {
-        out.put(Records.DAMAGED);
-        out.put(message.queue());
-        out.put(message.position());
+        out.put(Records.DAMAGED).put(message.queue()).put(message.position());
         out.put(Segment.number(message.file()));
         out.put(message.offset() / Records.ALIGNMENT);
-        out.put(offset / Records.ALIGNMENT);
-        out.put(size / Records.ALIGNMENT);
-        out.put(body);
+        out.put(offset / Records.ALIGNMENT).put(size / Records.ALIGNMENT).put(body);
     }
 
     /** The file's content. */

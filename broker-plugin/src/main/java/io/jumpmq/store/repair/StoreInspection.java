@@ -198,9 +198,8 @@ public final class StoreInspection implements AutoCloseable {
                             recorded.offset(),
                             "cannot replay this change: " + why,
                             Effect.REFUSED)));
-            for (Finding finding : refused) {
-                findings.add(new Finding(
-                        finding.file(), finding.offset(), finding.what() + guess(finding), finding.effect()));
+            for (Finding one : refused) {
+                findings.add(new Finding(one.file(), one.offset(), one.what() + guess(one), one.effect()));
             }
             for (Finding finding : refused) {
                 nameLost(finding);

@@ -39,14 +39,12 @@ final class StoreRepair {
     private static final long JOURNAL_STEP = 4096;
 
     private final StoreDisks disks;
-    private final Disk catalogDisk;
-    private final Disk messageDisk;
+
     private final StoreRecovery found;
 
     StoreRepair(StoreDisks disks, StoreRecovery found) {
         this.disks = disks;
-        this.catalogDisk = disks.catalog();
-        this.messageDisk = disks.messages();
+
         this.found = found;
     }
 
@@ -84,8 +82,8 @@ final class StoreRepair {
             }
             last = number;
         }
-        new Watermark(last, end).create(messageDisk);
-        new Manifest(all.isEmpty() ? 1 : last - all.size() + 1, last, 0).create(messageDisk);
+        new Watermark(last, end).create(disks.messages());
+        new Manifest(all.isEmpty() ? 1 : last - all.size() + 1, last, 0).create(disks.messages());
     }
 
     /** A segment with the records that can be read, at the places where they come to lie now; its end. */
@@ -93,12 +91,12 @@ final class StoreRepair {
         List<byte[]> payloads = new ArrayList<>();
         payloads.add(start);
         if (segment != null) {
-            keep(messageDisk, segment.file.name());
+            keep(disks.messages(), segment.file.name());
             salvage(segment, payloads);
         }
         ByteBuffer content = Segment.content(number, payloads);
-        messageDisk.delete(SegmentSummary.name(number));
-        messageDisk.replace(Segment.name(number), content);
+        disks.messages().delete(SegmentSummary.name(number));
+        disks.messages().replace(Segment.name(number), content);
         return content.limit();
     }
 
@@ -218,18 +216,18 @@ final class StoreRepair {
                         "discarded because it depends on lost data: " + why,
                         Effect.HARMLESS)));
         long newest = found.catalog().generation();
-        for (String name : catalogDisk.list()) {
+        for (String name : disks.catalog().list()) {
             if (CatalogJournal.number(name) > 0) {
                 newest = Math.max(newest, CatalogJournal.number(name));
-                keep(catalogDisk, name);
+                keep(disks.catalog(), name);
             }
         }
-        Watermark.NOTHING.create(catalogDisk);
-        Manifest.EMPTY.create(catalogDisk);
+        Watermark.NOTHING.create(disks.catalog());
+        Manifest.EMPTY.create(disks.catalog());
         if (incarnation != null) {
-            IncarnationFile.create(catalogDisk, incarnation);
+            IncarnationFile.create(disks.catalog(), incarnation);
         }
-        CatalogJournal journal = CatalogJournal.after(catalogDisk, newest, JOURNAL_STEP);
+        CatalogJournal journal = new CatalogJournal(disks.catalog(), newest, JOURNAL_STEP);
         journal.snapshot(replay.catalog().snapshot(), Set.of());
         journal.close();
         return told;

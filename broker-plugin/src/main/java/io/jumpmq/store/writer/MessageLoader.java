@@ -8,30 +8,14 @@ import io.jumpmq.store.messages.SlotReader;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Reads messages back for their queues. For the reading thread. */
-final class MessageLoader {
-    private final SlotReader reader;
-    private final boolean stopsAtDamage;
-    private final StoreCounters counters;
-    private final BiConsumer<QueueLog, List<Slot>> onDamage;
-
-    /**
-     * Reads nothing yet.
-     *
-     * @param stopsAtDamage whether a queue stops at an unreadable message instead of skipping it
-     * @param onDamage told of messages that cannot be read, and that nobody knew of
-     */
-    MessageLoader(
-            SlotReader reader,
-            boolean stopsAtDamage,
-            StoreCounters counters,
-            BiConsumer<QueueLog, List<Slot>> onDamage) {
-        this.reader = reader;
-        this.stopsAtDamage = stopsAtDamage;
-        this.counters = counters;
-        this.onDamage = onDamage;
-    }
-
+/**
+ * Reads messages back for their queues, on the reading thread.
+ *
+ * @param stopsAtDamage whether a queue stops at an unreadable message instead of skipping it
+ * @param onDamage receives unreadable messages that are not quarantined yet
+ */
+record MessageLoader(
+        SlotReader reader, boolean stopsAtDamage, StoreCounters counters, BiConsumer<QueueLog, List<Slot>> onDamage) {
     Loaded load(QueueLog log, List<Slot> slots, int ticket) {
         SlotReader.Read read = reader.read(slots);
         counters.read(read.messages().size());

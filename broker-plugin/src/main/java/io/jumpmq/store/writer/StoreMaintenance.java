@@ -2,6 +2,8 @@ package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.DamagedMessage;
 import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.messages.MessageSegments;
+import io.jumpmq.store.messages.SegmentFiles;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -45,22 +47,22 @@ final class StoreMaintenance {
     }
 
     void run() throws IOException {
-        Segment sealed = context.segments().segments().nextSealed();
+        MessageSegments segments = context.segments();
+        SegmentFiles files = context.files();
+        Segment sealed = segments.segments().nextSealed();
         while (sealed != null) {
             Segment segment = sealed;
-            context.files().run(() -> context.segments().writeSummary(segment));
-            sealed = context.segments().segments().nextSealed();
+            files.run(() -> segments.writeSummary(segment));
+            sealed = segments.segments().nextSealed();
         }
-        Segment useless = context.segments().compact();
+        Segment useless = segments.compact();
         if (useless != null) {
             // After the reads that were asked for, and not before its summary is written.
-            context.reading()
-                    .execute(() ->
-                            context.files().runInOrder(() -> context.segments().discard(useless)));
+            context.reading().execute(() -> files.runInOrder(() -> segments.discard(useless)));
         }
         tellOfDamage();
         check();
-        context.files().check(CHECK_MILLIS);
+        files.check(CHECK_MILLIS);
     }
 
     private void tellOfDamage() {

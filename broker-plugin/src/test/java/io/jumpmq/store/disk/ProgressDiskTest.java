@@ -23,7 +23,7 @@ class ProgressDiskTest {
         }
         assertThat(told)
                 .containsExactly(
-                        "reading  messages/2.log, file 2 of 2, at 0 MiB",
-                        "reading  messages/2.log, file 2 of 2, at 2 MiB");
+                        "reading messages/2.log, file 2 of 2, at 0 MiB",
+                        "reading messages/2.log, file 2 of 2, at 2 MiB");
     }
 }
