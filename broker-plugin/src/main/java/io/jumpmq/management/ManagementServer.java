@@ -3,27 +3,7 @@ package io.jumpmq.management;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.OperatorChannel;
-import io.jumpmq.management.api.AccessResources;
-import io.jumpmq.management.api.BindingResources;
-import io.jumpmq.management.api.ClusterResources;
-import io.jumpmq.management.api.ConnectionResources;
-import io.jumpmq.management.api.ControlResources;
-import io.jumpmq.management.api.ExchangeResources;
-import io.jumpmq.management.api.FeatureFlagResources;
-import io.jumpmq.management.api.GlobalParameterResources;
-import io.jumpmq.management.api.HealthResources;
-import io.jumpmq.management.api.HomeResources;
-import io.jumpmq.management.api.NodeResources;
-import io.jumpmq.management.api.OverviewResources;
-import io.jumpmq.management.api.ParameterResources;
-import io.jumpmq.management.api.PolicyResources;
-import io.jumpmq.management.api.QueueDocuments;
-import io.jumpmq.management.api.QueueResources;
-import io.jumpmq.management.api.RingResources;
-import io.jumpmq.management.api.ScatterGather;
-import io.jumpmq.management.api.TopicPermissionResources;
-import io.jumpmq.management.api.UserLimitResources;
+import io.jumpmq.management.api.ApiRoutes;
 import io.jumpmq.management.definitions.DefinitionResources;
 import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.management.http.Answer;
@@ -254,13 +234,10 @@ public final class ManagementServer implements AutoCloseable {
     private Routes routes(Site its) {
         Routes routes = new Routes(this::shell);
         if (its.stopped == null) {
-            ScatterGather gathering = new ScatterGather(its.node, parts);
-            addAll(routes, its.node, gathering, its.statistics);
-            new ControlResources(control, its.node).addTo(routes);
-            new NodeResources(its.node, gathering, control).addTo(routes);
-            new ClusterResources(its.node, control).addTo(routes);
+            ApiRoutes.addRunning(routes, its.node, its.statistics, control, parts);
+            new DefinitionResources(new Definitions(its.node)).addTo(routes);
         } else {
-            new ControlResources(control, its.node).addStoppedTo(routes);
+            ApiRoutes.addStopped(routes, its.node, control);
         }
         return routes;
     }
@@ -276,27 +253,6 @@ public final class ManagementServer implements AutoCloseable {
                                 exchange,
                                 new HttpError(405, "method_not_allowed", "method not allowed for this path"))));
         return beforeLogin(api);
-    }
-
-    private static void addAll(Routes routes, Node node, ScatterGather gathering, Statistics statistics) {
-        OperatorChannel channel = new OperatorChannel(node.broker());
-        new OverviewResources(node, gathering, statistics).addTo(routes);
-        new HealthResources(node, channel).addTo(routes);
-        new ConnectionResources(node, gathering, statistics).addTo(routes);
-        new ExchangeResources(gathering, statistics, channel, node.format()).addTo(routes);
-        QueueDocuments queues = new QueueDocuments(node, gathering, statistics, channel);
-        new QueueResources(queues, channel).addTo(routes);
-        new HomeResources(node).addTo(routes);
-        new BindingResources(node).addTo(routes);
-        new AccessResources(node, gathering, statistics).addTo(routes);
-        new TopicPermissionResources(node).addTo(routes);
-        new UserLimitResources(node).addTo(routes);
-        new PolicyResources().addTo(routes);
-        new ParameterResources().addTo(routes);
-        new GlobalParameterResources(node).addTo(routes);
-        new FeatureFlagResources().addTo(routes);
-        new DefinitionResources(new Definitions(node)).addTo(routes);
-        new RingResources(node, gathering, queues).addTo(routes);
     }
 
     private HttpHandler beforeLogin(HttpHandler api) {

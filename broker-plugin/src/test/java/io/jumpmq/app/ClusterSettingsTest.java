@@ -140,7 +140,7 @@ class ClusterSettingsTest {
     void withoutAProofNobodyBelongsToACluster() {
         refused(Map.of(), "cluster.port = 7001", "cluster.join = a:7002")
                 .hasMessageContaining("--cluster-secret-file")
-                .hasMessageContaining("take out cluster.port, cluster.join");
+                .hasMessageContaining("remove cluster.port, cluster.join");
         refused(Map.of(), "cluster_formation.classic_config.nodes.1 = n1@here")
                 .hasMessageContaining("take out cluster_formation");
         refused(SECRET, "cluster.port = none", "cluster.join = a:7002").hasMessageContaining("set cluster.port");

@@ -47,14 +47,14 @@ public final class AccessResources {
     /** Has a virtual host traced, or no more, on each node. */
     private final Consumer<Call> trace;
 
-    public AccessResources(Node node, ScatterGather gathering, Statistics statistics) {
+    AccessResources(Node node, ScatterGather gathering, Statistics statistics) {
         this.node = node;
         this.gathering = gathering;
         this.statistics = statistics;
         this.trace = gathering.everywhere("/vhosts/{vhost}/tracing", this::trace);
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         routes.get("/vhosts", gathering.counted("/vhosts", this::vhosts, "name"))
                 .get(
                         "/vhosts/{vhost}",

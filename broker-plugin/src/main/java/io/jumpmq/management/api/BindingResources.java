@@ -39,11 +39,11 @@ import org.jspecify.annotations.Nullable;
 public final class BindingResources {
     private final Node node;
 
-    public BindingResources(Node node) {
+    BindingResources(Node node) {
         this.node = node;
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         routes.get("/bindings", call -> list(call, call.visibleVhosts(), binding -> true))
                 .get("/bindings/{vhost}", call -> list(call, List.of(call.visibleVhost()), binding -> true))
                 .get("/exchanges/{vhost}/{name}/bindings/source", call -> {

@@ -17,20 +17,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** {@code /cluster}: who belongs together, who leads, and who is to go. */
-public final class ClusterResources {
+final class ClusterResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
     private final Node node;
     private final Cluster cluster;
     private final Control control;
 
-    public ClusterResources(Node node, Control control) {
+    ClusterResources(Node node, Control control) {
         this.node = node;
         this.control = control;
         this.cluster = node.cluster();
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         routes.get("/cluster", call -> {
                     call.requireMonitor();
                     return Answer.of(status());

@@ -27,7 +27,7 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /connections}, {@code /channels}, {@code /consumers}. Users without the monitoring tag see their own only. */
-public final class ConnectionResources {
+final class ConnectionResources {
     private static final String NAME = "name";
     private static final String TAG = "consumer_tag";
 
@@ -35,7 +35,7 @@ public final class ConnectionResources {
     private final ScatterGather gathering;
     private final Statistics statistics;
 
-    public ConnectionResources(Node node, ScatterGather gathering, Statistics statistics) {
+    ConnectionResources(Node node, ScatterGather gathering, Statistics statistics) {
         this.node = node;
         this.gathering = gathering;
         this.statistics = statistics;
@@ -50,7 +50,7 @@ public final class ConnectionResources {
 
     private record Consumer(Channel channel, ConsumerInfo consumer) {}
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         list(routes, "/connections", call -> connections(call, connection -> true), NAME);
         list(
                 routes,

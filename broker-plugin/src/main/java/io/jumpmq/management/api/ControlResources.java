@@ -12,17 +12,17 @@ import java.io.UncheckedIOException;
 import java.util.Map;
 
 /** {@code /ctl}: what the command line does with a node as a whole. For administrators; also while the broker is stopped. */
-public final class ControlResources {
+final class ControlResources {
     private final Control control;
     private final Node node;
 
-    public ControlResources(Control control, Node node) {
+    ControlResources(Control control, Node node) {
         this.control = control;
         this.node = node;
     }
 
     /** What can be asked of a broker that runs. */
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         routes.get("/ctl/environment", call -> {
                     call.requireAdministrator();
                     return Answer.of(control.settings());
@@ -38,7 +38,7 @@ public final class ControlResources {
     }
 
     /** What can be asked of one that is stopped. */
-    public void addStoppedTo(Routes routes) {
+    void addStoppedTo(Routes routes) {
         routes.get("/whoami", OverviewResources::whoami);
         addAlways(routes, false);
     }

@@ -29,7 +29,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /exchanges}: what there is, declaring, deleting, publishing. */
-public final class ExchangeResources {
+final class ExchangeResources {
     /** What the exchange without a name is called in paths. */
     static final String DEFAULT = Authorization.DEFAULT_EXCHANGE;
 
@@ -38,15 +38,14 @@ public final class ExchangeResources {
     private final OperatorChannel channel;
     private final MessageFormat format;
 
-    public ExchangeResources(
-            ScatterGather gathering, Statistics statistics, OperatorChannel channel, MessageFormat format) {
+    ExchangeResources(ScatterGather gathering, Statistics statistics, OperatorChannel channel, MessageFormat format) {
         this.gathering = gathering;
         this.statistics = statistics;
         this.channel = channel;
         this.format = format;
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         routes.get(
                         "/exchanges",
                         gathering.counted("/exchanges", call -> list(call, call.visibleVhosts()), "vhost", "name"))

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * {@code /feature-flags}: tools look there for what a RabbitMQ can do, and enable all before an upgrade. Here nothing has to be
  * enabled: what there is, is on.
  */
-public final class FeatureFlagResources {
+final class FeatureFlagResources {
     private static final String ENABLED = "enabled";
     private static final String UNAVAILABLE = "unavailable";
 
@@ -30,7 +30,7 @@ public final class FeatureFlagResources {
                     flag("virtual_host_metadata", "Descriptions and tags of virtual hosts", ENABLED))
             .toList();
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         routes.get("/feature-flags", call -> {
                     call.requireMonitor();
                     return Listing.of(call, ALL, flag -> String.valueOf(flag.get("name")), flag -> flag);

@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 public final class GlobalParameterResources {
     private final Node node;
 
-    public GlobalParameterResources(Node node) {
+    GlobalParameterResources(Node node) {
         this.node = node;
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         String one = "/global-parameters/{name}";
         routes.get("/global-parameters", call -> {
                     call.requirePolicymaker();

@@ -35,18 +35,18 @@ import org.jspecify.annotations.Nullable;
  * Checks for probes: 200 when all is well, 503 and the reason when not. They wait for nothing, and for no other request, but for
  * the one that publishes.
  */
-public final class HealthResources {
+final class HealthResources {
     private static final String ALIVENESS = "aliveness-test";
 
     private final Node node;
     private final OperatorChannel channel;
 
-    public HealthResources(Node node, OperatorChannel channel) {
+    HealthResources(Node node, OperatorChannel channel) {
         this.node = node;
         this.channel = channel;
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         routes.check("/health/checks/alarms", call -> alarms(ofAllNodes()))
                 .check("/health/checks/local-alarms", call -> alarms(ofThisNode()))
                 .check("/health/checks/virtual-hosts", call -> Answer.of(ok()))

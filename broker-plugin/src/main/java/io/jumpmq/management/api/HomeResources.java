@@ -20,16 +20,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /queues/VHOST/NAME/home}: on which node a queue's messages are, and how far those have come that move. */
-public final class HomeResources {
+final class HomeResources {
     private static final int MAX_SHOWN = 100;
 
     private final Node node;
 
-    public HomeResources(Node node) {
+    HomeResources(Node node) {
         this.node = node;
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         routes.put("/queues/{vhost}/{name}/home", Call::requireAdministrator, this::move)
                 .post("/rebalance/queues", Call::requireAdministrator, call -> rebalance());
     }

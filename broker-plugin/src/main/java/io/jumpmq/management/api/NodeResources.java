@@ -20,13 +20,13 @@ public final class NodeResources {
     private final ScatterGather gathering;
     private final Control control;
 
-    public NodeResources(Node node, ScatterGather gathering, Control control) {
+    NodeResources(Node node, ScatterGather gathering, Control control) {
         this.node = node;
         this.gathering = gathering;
         this.control = control;
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         // For every user: who publishes wants to know why it waits.
         routes.get("/alarms", gathering.list("/alarms", call -> Answer.of(alarms()), "node", "resource"))
                 .get("/nodes/{name}/settings", ofNode("/nodes/{name}/settings", this::settings))

@@ -22,7 +22,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /overview}, {@code /nodes} and the small ones beside them. */
-public final class OverviewResources {
+final class OverviewResources {
     /** What messages take is counted; the rest of the process is not. */
     private static final String MEMORY_STRATEGY = "counted";
 
@@ -31,13 +31,13 @@ public final class OverviewResources {
     private final ScatterGather gathering;
     private final Statistics statistics;
 
-    public OverviewResources(Node node, ScatterGather gathering, Statistics statistics) {
+    OverviewResources(Node node, ScatterGather gathering, Statistics statistics) {
         this.node = node;
         this.gathering = gathering;
         this.statistics = statistics;
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         routes.get("/overview", gathering.all("/overview", this::overview, Listing::ofPart, this::together))
                 .get("/nodes", gathering.all("/nodes", this::nodes, Listing::ofPart, this::withTheAbsent))
                 .get("/nodes/{name}", ofNode("/nodes/{name}", this::node))

@@ -14,8 +14,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /parameters}: limits and operator policies, which have paths of their own, too. */
-public final class ParameterResources {
-    public void addTo(Routes routes) {
+final class ParameterResources {
+    void addTo(Routes routes) {
         String one = "/parameters/{component}/{vhost}/{name}";
         routes.get("/parameters", call -> list(call, call.visibleVhosts(), parameter -> true))
                 .get("/parameters/{component}", call -> list(call, call.visibleVhosts(), is(call, "component")))

@@ -24,7 +24,7 @@ public final class PolicyResources {
 
     private record InVhost(String vhost, Policy policy) {}
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         addTo(routes, "/policies", false);
         addTo(routes, "/operator-policies", true);
     }

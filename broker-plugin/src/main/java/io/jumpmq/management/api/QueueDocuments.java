@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Queues as operators see them, with their figures: each is told by the node that runs it. */
-public final class QueueDocuments {
+final class QueueDocuments {
     private static final String DOCUMENTS = "queues";
 
     private final Node node;
@@ -33,7 +33,7 @@ public final class QueueDocuments {
     private final OperatorChannel channel;
     private final Function<Call, Answer> consumers;
 
-    public QueueDocuments(Node node, ScatterGather gathering, Statistics statistics, OperatorChannel channel) {
+    QueueDocuments(Node node, ScatterGather gathering, Statistics statistics, OperatorChannel channel) {
         this.node = node;
         this.gathering = gathering;
         this.statistics = statistics;

@@ -39,7 +39,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /queues}: what there is, declaring, deleting, purging, fetching. */
-public final class QueueResources {
+final class QueueResources {
     private static final int SETTLING_SECONDS = 5;
 
     /** As JSON they may take six times as much, which {@link HttpMemory} has room for. */
@@ -53,12 +53,12 @@ public final class QueueResources {
     private final QueueDocuments documents;
     private final OperatorChannel channel;
 
-    public QueueResources(QueueDocuments documents, OperatorChannel channel) {
+    QueueResources(QueueDocuments documents, OperatorChannel channel) {
         this.documents = documents;
         this.channel = channel;
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         routes.get("/queues", call -> list(call, call.visibleVhosts()))
                 .get("/queues/{vhost}", call -> list(call, List.of(call.visibleVhost())))
                 .get("/queues/{vhost}/{name}", this::one)

@@ -37,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** {@code /rings}: the rings of consistent-hash exchanges, which no other broker shows. */
-public final class RingResources {
+final class RingResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.ring");
 
     /** Weights are changed one after the other, so that what is answered is what has happened. */
@@ -49,13 +49,13 @@ public final class RingResources {
     /** What a ring is on each node. */
     private final Function<Call, List<ScatterGather.Part>> views;
 
-    public RingResources(Node node, ScatterGather gathering, QueueDocuments queues) {
+    RingResources(Node node, ScatterGather gathering, QueueDocuments queues) {
         this.node = node;
         this.status = new RingStatus(node, gathering, queues, RingResources::router);
         this.views = gathering.each("/rings/{vhost}/{exchange}/nodes", this::view);
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         String ring = "/rings/{vhost}/{exchange}";
         routes.get("/rings", call -> list(call, call.visibleVhosts()))
                 .get("/rings/{vhost}", call -> list(call, List.of(call.visibleVhost())))

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Parts are answered by threads that never ask others, so that nodes do not wait for each other in a circle.
  */
-public final class ScatterGather {
+final class ScatterGather {
     private static final int OK = 200;
     private static final int NOT_FOUND = 404;
     private static final String REASON = "X-Reason";
@@ -52,7 +52,7 @@ public final class ScatterGather {
     record Part(MemberState from, @Nullable Object document) {}
 
     /** Answers other nodes with {@code threads} from now on. */
-    public ScatterGather(Node node, Executor threads) {
+    ScatterGather(Node node, Executor threads) {
         this.node = node;
         this.cluster = node.cluster();
         cluster.answerWith(question -> {

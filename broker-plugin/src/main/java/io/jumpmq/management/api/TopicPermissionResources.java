@@ -23,11 +23,11 @@ public final class TopicPermissionResources {
 
     private record Permitted(String user, String vhost, String exchange, TopicPermission permission) {}
 
-    public TopicPermissionResources(Node node) {
+    TopicPermissionResources(Node node) {
         this.node = node;
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         String one = "/topic-permissions/{vhost}/{user}";
         routes.get("/topic-permissions", call -> list(call, permitted -> true))
                 .get("/users/{user}/topic-permissions", call -> {

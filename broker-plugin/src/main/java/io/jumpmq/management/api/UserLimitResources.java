@@ -25,11 +25,11 @@ public final class UserLimitResources {
 
     private final Node node;
 
-    public UserLimitResources(Node node) {
+    UserLimitResources(Node node) {
         this.node = node;
     }
 
-    public void addTo(Routes routes) {
+    void addTo(Routes routes) {
         String one = "/user-limits/{user}/{name}";
         routes.get("/user-limits", call -> list(call, user -> true))
                 .get("/user-limits/{user}", call -> {

@@ -7,6 +7,7 @@ import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.ProcessStats;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.NodeCounters;
+import java.util.Set;
 
 /** Metrics of the node as a whole: what it is, takes and has seen come and go. */
 final class NodeMetrics {
@@ -80,15 +81,15 @@ final class NodeMetrics {
                 "Free disk space limit, below which publishers are blocked",
                 node.broker().store().diskLimitBytes());
         families.gauge("erlang_uptime_seconds", "Node uptime", node.uptimeMillis() / 1000.0);
-        Congestion congestion = node.broker().backpressure().congestion();
+        Set<Congestion> alarms = node.broker().backpressure().alarms();
         families.gauge(
                 "alarms_memory_used_watermark",
                 "1 while the memory alarm is in effect",
-                node.memory().isSpent() ? 1 : 0);
+                alarms.contains(Congestion.MEMORY) ? 1 : 0);
         families.gauge(
                 "alarms_free_disk_space_watermark",
                 "1 while the disk alarm is in effect",
-                congestion == Congestion.DISK ? 1 : 0);
+                alarms.contains(Congestion.DISK) ? 1 : 0);
         families.gauge("alarms_file_descriptor_limit", "Always 0: connections are limited instead", 0);
     }
 

@@ -16,7 +16,7 @@ class VotingNoteTest {
 
     @Test
     void anEvenNumberOfVotersHasItsRemedy() {
-        assertThat(VotingNote.of(4, List.of())).contains("need 3 of them", "only one may fail", "Add a node");
+        assertThat(VotingNote.of(4, List.of())).contains("needs 3 of them", "only one may fail", "Add a node");
         assertThat(VotingNote.of(2, List.of("d"))).contains("neither may fail", "when d is running");
         assertThat(VotingNote.of(0, List.of("a"))).isEmpty();
     }

@@ -1,0 +1,48 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.OperatorChannel;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Control;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.management.stats.Statistics;
+import java.util.concurrent.ExecutorService;
+
+/** Registers the resources of this package. */
+public final class ApiRoutes {
+    private ApiRoutes() {}
+
+    /**
+     * Adds the routes of a running broker.
+     *
+     * @param parts serves the requests of other nodes
+     */
+    public static void addRunning(
+            Routes routes, Node node, Statistics statistics, Control control, ExecutorService parts) {
+        ScatterGather gathering = new ScatterGather(node, parts);
+        OperatorChannel channel = new OperatorChannel(node.broker());
+        new OverviewResources(node, gathering, statistics).addTo(routes);
+        new HealthResources(node, channel).addTo(routes);
+        new ConnectionResources(node, gathering, statistics).addTo(routes);
+        new ExchangeResources(gathering, statistics, channel, node.format()).addTo(routes);
+        QueueDocuments queues = new QueueDocuments(node, gathering, statistics, channel);
+        new QueueResources(queues, channel).addTo(routes);
+        new HomeResources(node).addTo(routes);
+        new BindingResources(node).addTo(routes);
+        new AccessResources(node, gathering, statistics).addTo(routes);
+        new TopicPermissionResources(node).addTo(routes);
+        new UserLimitResources(node).addTo(routes);
+        new PolicyResources().addTo(routes);
+        new ParameterResources().addTo(routes);
+        new GlobalParameterResources(node).addTo(routes);
+        new FeatureFlagResources().addTo(routes);
+        new RingResources(node, gathering, queues).addTo(routes);
+        new ControlResources(control, node).addTo(routes);
+        new NodeResources(node, gathering, control).addTo(routes);
+        new ClusterResources(node, control).addTo(routes);
+    }
+
+    /** Adds the routes that remain while the broker is stopped. */
+    public static void addStopped(Routes routes, Node node, Control control) {
+        new ControlResources(control, node).addStoppedTo(routes);
+    }
+}
