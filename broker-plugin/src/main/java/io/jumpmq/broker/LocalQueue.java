@@ -1,8 +1,8 @@
 package io.jumpmq.broker;
 
 import io.jumpmq.broker.DeathCounters.Strategy;
+import io.jumpmq.broker.PendingGets.Get;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -34,8 +34,6 @@ import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.broker.queue.UnusedReason;
 import io.jumpmq.broker.queue.WriteBehindLog;
 import io.jumpmq.metrics.DropReason;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -46,25 +44,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A queue at work on this node: its core, the loop that is its home, and what reaches it from others. */
 final class LocalQueue implements QueuePort, QueueOutput, LogListener {
-    private static final long MEMORY_STEP_BYTES = 64 << 10;
-
-    /** A queue is throttled if its consumers take one a millisecond: those that are slow by themselves gain nothing when publishers pause. */
-    private static final double FAST_PER_MILLI = 1;
-
-    /** A large message counts once more for each so many bytes. */
-    private static final long LARGE_BYTES = 64 << 10;
-
-    /** So long they count as fast after that: it is when publishers crowd them out that they take nothing for a while. */
-    private static final long FAST_MILLIS = 500;
-
-    private static final long SAMPLE_MILLIS = 10;
     private static final long NEVER = Long.MAX_VALUE;
 
     /** Who subscribes where the queue was is sent away, and may come again until its node has heard of the move. */
     private static final long SEND_AWAY_MILLIS = 50;
-
-    /** What could not be loaded for lack of room is tried again so much later. */
-    private static final long LOAD_AGAIN_MILLIS = 20;
 
     /** Each life of a member gives positions of its own, 2³⁰ for a second of it: a queue's new home drops a message whose position it has had. */
     private static final int POSITION_BITS_OF_LIFE = 30;
@@ -80,18 +63,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     /** When the earliest of the alarms that are set goes off. */
     private long alarmMillis = NEVER;
 
-    /** What the memory budget was told that the queue holds. */
-    private long toldBytes;
-
-    private long sampledMillis;
-    private long sampledDeliveries;
-    private long fastUntilMillis;
-
-    /** With so much ready it is throttled, in bytes of {@code Message.footprint()}. */
-    private long throttleBytes;
-
-    private boolean loadsLater;
-    private volatile boolean throttled;
+    private final QueueMemory memory;
 
     private final Receiver<Message> publish = this::onPublish;
     private final Receiver<Publication> publishTracked = this::onPublishTracked;
@@ -101,15 +73,14 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     private final Receiver<Get> get = this::onGet;
     private final Receiver<Loaded> load = this::onLoaded;
 
-    private final DeadLetterDeliveries deliveries;
+    private final DeadLetterPublisher deadLetters;
 
     /** By their numbers. Any thread; the queue knows those of them that it has taken on. */
     private final Map<Long, LocalConsumer> consumers = new ConcurrentHashMap<>();
 
     private final AtomicLong lastConsumer = new AtomicLong();
 
-    /** Fetches that wait for what is being loaded. */
-    private final Deque<Get> gets = new ArrayDeque<>();
+    private final PendingGets gets;
 
     /** Set by the core while its last consumer leaves, if it is an auto-delete queue. */
     private boolean hasLostLastConsumer;
@@ -132,14 +103,13 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
                 log,
                 context.commands().loop().nowMillis()); // Whose turn it is.
         this.deletion = new QueueDeletion(context, queue, home, core);
-        this.deliveries = new DeadLetterDeliveries(context, queue, home, this::onDeadLetterAnswered);
+        this.deadLetters = new DeadLetterPublisher(context, queue, home, this::onDeadLetterAnswered, this::wake);
+        this.memory = new QueueMemory(context.memory(), this::wake);
+        this.gets = new PendingGets(core, home);
         if (context.queues().isClustered()) {
             core.publishFrom(context.incarnation().number() << POSITION_BITS_OF_LIFE);
         }
-        if (queue.settings().quorum()) {
-            context.store().classify(id);
-        }
-        Recovered recovered = context.store().recovered(id);
+        Recovered recovered = context.store().recovered(id, queue.settings());
         if (recovered.last() >= 0 || core.nextDeadline() != NEVER) {
             home.submit(run, () -> core.recover(recovered)); // And sets the alarm, which nothing else may ever do.
         }
@@ -152,25 +122,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public QueueFigures figures() {
-        QueueConsumer active = core.activeConsumer();
-        int ready = core.ready();
-        int unacknowledged = core.unacknowledged();
-        int dead = core.dead();
-        return new QueueFigures(
-                ready,
-                core.readyBytes(),
-                unacknowledged,
-                core.unacknowledgedBytes(),
-                Math.max(0, ready + unacknowledged + dead - core.heldMessages()),
-                dead,
-                core.deadBytes(),
-                core.heldBytes(),
-                core.persistent(),
-                core.persistentBytes(),
-                core.isStopped(),
-                core.consumers(),
-                active == null ? null : active.tag(),
-                core.counters());
+        return core.figures();
     }
 
     // What others ask, on their loops.
@@ -366,16 +318,12 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     @Override
     public void deleted(Loop from) {
         from.send(home, runNow, () -> {
+            long dropped = core.delete();
             if (queue.isDeleted()) {
-                context.counters()
-                        .drops()
-                        .count(
-                                DropReason.QUEUE_DELETED,
-                                queue,
-                                (long) core.ready() + core.unacknowledged() + core.dead());
+                context.counters().drops().count(DropReason.QUEUE_DELETED, queue, dropped);
             }
             departure = null;
-            core.delete();
+            memory.close();
             consumers.clear();
             deletion.deleted();
         });
@@ -396,8 +344,6 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
                     ((LocalConsumer) consumer.endpoint()).moved();
                 }
                 consumers.clear();
-                gets.forEach(this::answerEmpty);
-                gets.clear();
                 departure = new Departure(context, queue, id, home, core, target, () -> onRun(() -> {}));
             }
         });
@@ -415,33 +361,12 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     // What reaches its loop.
 
-    private record Get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {}
-
     private void onGet(Get asked) {
+        gets.add(asked);
         if (deletion.isProposed()) {
-            deletion.hold(() -> onGet(asked), 0);
-        } else if (departure != null) {
-            answerEmpty(asked);
-        } else if (!gets.isEmpty() || awaitsLoad(asked)) {
-            gets.add(asked);
-        } else {
-            answer(asked);
+            deletion.hold(this::settle, 0);
         }
         settle();
-    }
-
-    /** Who has to acknowledge before more can be loaded gets nothing: a connection that waits for an answer cannot. */
-    private boolean awaitsLoad(Get asked) {
-        return (asked.noAck || !core.isHoarded()) && core.awaitsLoad(home.nowMillis());
-    }
-
-    private void answerEmpty(Get asked) {
-        home.send(asked.from, asked.answer, new QueueReply.Answered<>(new Fetched(null, core.ready())));
-    }
-
-    private void answer(Get asked) {
-        Delivery delivery = core.get(asked.noAck, home.nowMillis());
-        home.send(asked.from, asked.answer, new QueueReply.Answered<>(new Fetched(delivery, core.ready())));
     }
 
     @Override
@@ -462,32 +387,31 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
                     .count(DropReason.DAMAGED, queue, loaded.unreadable().size());
         }
         core.loaded(loaded, home.nowMillis());
-        answerGets();
         settle();
     }
 
-    private void answerGets() {
-        while (!gets.isEmpty() && !awaitsLoad(gets.element())) {
-            answer(gets.remove());
-        }
-    }
-
-    /** What became of a dead letter. In a turn of its own: the queue may be at work. */
+    /** Takes the outcome of a dead letter, in a turn of its own: the queue may be at work. */
     private void onDeadLetterAnswered(QueueEntry entry, @Nullable DropReason failure) {
         home.send(home, run, () -> {
             boolean atLeastOnce = core.settings().deadLettersAtLeastOnce();
-            if (atLeastOnce && failure != null) {
+            if (failure != null
+                    && (atLeastOnce || (failure == DropReason.DEAD_LETTER_UNREACHABLE && deletion.isOpen()))) {
                 core.deadLetterFailed(entry, home.nowMillis());
                 return;
             } else if (failure != null) {
                 context.counters().drops().count(failure, queue, 1);
             }
-            deliveries.forget(entry);
+            deadLetters.forget(entry);
             core.deadLettered(entry);
             if (atLeastOnce) {
                 context.counters().deaths(home).confirmed();
             }
         });
+    }
+
+    /** Memory or credit for dead letters is available again. Any thread. */
+    private void wake() {
+        home.submit(run, () -> core.tick(home.nowMillis()));
     }
 
     /** Its {@code x-expires} counts from now. Any thread. */
@@ -505,7 +429,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         CompletableFuture<Long> seen = new CompletableFuture<>();
         home.submit(runNow, () -> {
             log.stop();
-            long messages = (long) core.ready() + core.unacknowledged() + core.dead();
+            long messages = core.messages();
             context.counters()
                     .drops()
                     .count(DropReason.SHUTDOWN, queue, messages - (queue.isRecoverable() ? core.persistent() : 0));
@@ -584,10 +508,12 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     /** After each piece of work: asks to be woken when the queue's next deadline comes, unless an earlier alarm is set. */
     private void settle() {
         if (departure != null) {
+            gets.answerEmpty();
             departure.goOn();
+        } else if (!deletion.isProposed()) {
+            gets.answer();
         }
-        tellMemory();
-        throttle();
+        memory.update(core, departure != null, home.nowMillis());
         long deadline = core.nextDeadline();
         if (deadline < alarmMillis) {
             alarmMillis = deadline;
@@ -603,44 +529,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     @Override
     public boolean isThrottled() {
-        return throttled;
-    }
-
-    private void throttle() {
-        long now = home.nowMillis();
-        if (now - sampledMillis >= SAMPLE_MILLIS) {
-            long deliveries = core.counters().delivered() + core.counters().deliveredNoAck();
-            long weight = 1 + core.readyBytes() / Math.max(1, core.ready()) / LARGE_BYTES;
-            if ((deliveries - sampledDeliveries) * weight >= FAST_PER_MILLI * (now - sampledMillis)) {
-                fastUntilMillis = now + FAST_MILLIS;
-            }
-            sampledDeliveries = deliveries;
-            sampledMillis = now;
-            throttleBytes = context.memory().throttleBytes();
-        }
-        boolean nowThrottled = (now < fastUntilMillis || departure != null)
-                && (long) core.ready() * Message.OVERHEAD_BYTES + core.readyBytes() > throttleBytes;
-        if (nowThrottled != throttled) {
-            throttled = nowThrottled;
-        }
-    }
-
-    private void tellMemory() {
-        boolean isMore =
-                core.takeMayPageOut() && context.memory().isSpent(); // Who spent it has asked for what there was then.
-        long keep = isMore ? 0 : context.memory().keepBytes();
-        if (isMore || core.heldBytes() > keep) {
-            core.pageOut(keep);
-        }
-        long held = (long) core.heldMessages() * Message.OVERHEAD_BYTES
-                + core.heldBytes()
-                + core.heldHeaderBytes()
-                + core.pagedOutFootprint();
-        long change = held - toldBytes;
-        if (change >= MEMORY_STEP_BYTES || change <= -MEMORY_STEP_BYTES || (held == 0 && change != 0)) {
-            toldBytes = held;
-            context.memory().add(change);
-        }
+        return memory.isThrottled();
     }
 
     private void onAlarm(long dueMillis) {
@@ -653,34 +542,18 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     @Override
-    public boolean mayLoad() {
-        MemoryBudget memory = context.memory();
-        return orLoadLater(core.unacknowledged() == 0 ? !memory.isExhausted() : !memory.isOverdrawn());
+    public boolean reserve(long bytes, long outstandingBytes) {
+        return memory.reserve(bytes, outstandingBytes);
     }
 
     @Override
-    public boolean takesDeadLetters() {
-        return orLoadLater(!deliveries.areBehind(core.consumers() > 0 || !gets.isEmpty() || departure != null));
+    public boolean hasDeadLetterCredit() {
+        return deadLetters.hasCredit();
     }
 
     @Override
     public long keepBytes() {
         return context.memory().keepBytes();
-    }
-
-    private boolean orLoadLater(boolean may) {
-        if (!may && !loadsLater) {
-            loadsLater = true;
-            home.schedule(this::onLoadAgain, LOAD_AGAIN_MILLIS);
-        }
-        return may;
-    }
-
-    private void onLoadAgain() {
-        loadsLater = false;
-        core.tick(home.nowMillis());
-        answerGets();
-        settle();
     }
 
     @Override
@@ -708,7 +581,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     public void deadLetter(QueueEntry entry, DeathReason reason) {
         String exchange = String.valueOf(core.settings().deadLetterExchange());
         DeadLetter letter = DeadLetter.of(entry, reason, queue.name(), core.settings(), home.wallMillis());
-        deliveries.send(entry, letter, exchange);
+        deadLetters.send(entry, letter, exchange);
     }
 
     @Override

@@ -8,8 +8,6 @@ import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.VolatileLog;
 import io.jumpmq.metrics.StoreFigures;
 import java.util.List;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 
 /** Where the node keeps messages. */
 public interface MessageStore {
@@ -69,34 +67,6 @@ public interface MessageStore {
      * priority the settings require and the index does not know: all of a priority queue.
      */
     LogListener.Recovered recovered(long queue, QueueSettings settings);
-
-    /** The same for a queue without priorities. */
-    default LogListener.Recovered recovered(long queue) {
-        return recovered(queue, QueueSettings.plain(true, false));
-    }
-
-    /** Reads the priorities that a quorum queue requires, before {@link #recovered(long)}. */
-    default void classify(long queue) {
-        OptionalLong none = OptionalLong.empty();
-        recovered(
-                queue,
-                new QueueSettings(
-                        true,
-                        true,
-                        false,
-                        none,
-                        none,
-                        none,
-                        none,
-                        QueueSettings.Overflow.DROP_HEAD,
-                        null,
-                        null,
-                        false,
-                        0,
-                        OptionalInt.empty(),
-                        false,
-                        none));
-    }
 
     /** Whether it cannot take more for now. Any thread. */
     Congestion congestion();

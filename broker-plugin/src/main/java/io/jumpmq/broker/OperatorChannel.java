@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A channel without a connection: what operators publish and fetch by hand. Its home is the catalog's loop; any thread
@@ -150,8 +149,10 @@ public final class OperatorChannel {
             end(queue, new Move.Outcome(moved, null), done);
             return;
         }
-        fetch(queue, done, (delivery, left) -> {
+        fetch(queue, done, fetched -> {
+            Delivery delivery = fetched.delivery();
             if (delivery == null) {
+                fetched.requireMemory(queue.record);
                 end(queue, new Move.Outcome(moved, null), done);
                 return;
             }
@@ -209,16 +210,20 @@ public final class OperatorChannel {
         }
     }
 
-    /** Receives what was fetched; null and 0: nothing was there. */
+    /** Receives what was fetched. */
     private interface Fetch {
-        void received(@Nullable Delivery delivery, int left);
+        void received(Fetched fetched);
     }
 
     /** Fetches a message, or lets the caller know that the queue cannot be reached. */
     private void fetch(Source queue, CompletableFuture<?> done, Fetch then) {
         queue.port.get(home, false, reply -> {
             if (reply instanceof Answered<Fetched> answered) {
-                then.received(answered.value().delivery(), answered.value().left());
+                try {
+                    then.received(answered.value());
+                } catch (AmqpException e) {
+                    done.completeExceptionally(e);
+                }
             } else {
                 done.completeExceptionally(new QueueUnreachableException(queue.record));
             }
@@ -260,14 +265,18 @@ public final class OperatorChannel {
                 done.complete(this);
                 return;
             }
-            fetch(queue, done, (delivery, left) -> {
+            fetch(queue, done, fetched -> {
+                Delivery delivery = fetched.delivery();
                 if (delivery == null) {
+                    if (deliveries.isEmpty()) {
+                        fetched.requireMemory(queue.record);
+                    }
                     counters.gotNothing(queue.isQuorum());
                     done.complete(this);
                     return;
                 }
                 deliveries.add(delivery);
-                messages.add(new Got(delivery.message(), delivery.redelivered(), left));
+                messages.add(new Got(delivery.message(), delivery.redelivered(), fetched.left()));
                 fetchMore(count - 1, bytes - delivery.message().footprint(), done);
             });
         }

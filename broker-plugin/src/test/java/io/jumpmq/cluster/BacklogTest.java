@@ -192,7 +192,7 @@ class BacklogTest {
     }
 
     @Test
-    void norDoesWhoFetches() {
+    void fetchingWithoutAcknowledgingFailsWhenMemoryIsUsedUp() {
         declare(home, "q", Map.of());
         publish(MESSAGES);
         SimulatedClient client = connect(home);
@@ -202,7 +202,10 @@ class BacklogTest {
         }
         cluster.run(5_000);
 
-        assertThat(figures(home, "q").unacknowledged()).isBetween(1, MESSAGES / 4);
+        QueueFigures figures = figures(home, "q");
+        assertThat(figures.counters().got()).isBetween(1L, MESSAGES / 4L);
+        assertThat(figures.counters().getEmpty()).isZero();
+        assertThat(figures.ready()).as("the closed channel gave all back").isEqualTo(MESSAGES);
         assertThat(client.isWaiting()).as("it could not acknowledge").isFalse();
     }
 

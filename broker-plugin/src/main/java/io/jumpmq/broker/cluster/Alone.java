@@ -61,6 +61,6 @@ record Alone(Member member, Incarnation incarnation) implements Cluster {
 
     private static <R> CompletableFuture<R> refused() {
         return CompletableFuture.failedFuture(
-                new AmqpException(ReplyCode.PRECONDITION_FAILED, "this node belongs to no cluster"));
+                new AmqpException(ReplyCode.PRECONDITION_FAILED, "this node is not a member of a cluster"));
     }
 }

@@ -1,11 +1,15 @@
 package io.jumpmq.broker.flow;
 
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How much memory messages may take: those in queues, and what {@linkplain ConnectionMemory connections} hold of those on
- * their way. Queues tell what they hold in steps, so that a message costs no shared counter. Some of it is for messages at hand:
- * when that is used up, queues that can page messages out do. Beyond the limit publishers wait, until a tenth of it is free again.
+ * The memory that messages may take, in queues and in {@linkplain ConnectionMemory connections}. Queues report what they hold in steps,
+ * so that a message costs no shared counter. There are three levels: above the first, queues page out. Above the limit, publishers wait
+ * until a tenth of it is free again. Above that lies a reserve for consumers, from which loads {@linkplain #reserve reserve} their bytes.
  */
 public final class MemoryBudget {
     /** What a queue keeps at hand when memory gets short. */
@@ -17,6 +21,13 @@ public final class MemoryBudget {
     /** A queue with less than this ready is not behind. */
     private static final long MIN_THROTTLE_BYTES = 64 << 10;
 
+    /** A queue that has less than this outstanding can always load, so that other queues' consumers cannot starve its own. */
+    private static final long ALLOWANCE_BYTES = 1 << 20;
+
+    /** The loads that wait, with the free bytes that each needs. Guarded by itself. */
+    private final Map<Runnable, Long> waiters = new LinkedHashMap<>();
+
+    private volatile long smallestNeed = Long.MAX_VALUE;
     private volatile long limitBytes;
     private final Runnable onSpent;
     private final ConnectionMemory connections;
@@ -79,6 +90,58 @@ public final class MemoryBudget {
             }
             add(0); // Another thread may have added meanwhile, and seen nothing to change.
         }
+        if (smallestNeed <= freeBytes(held)) {
+            wake();
+        }
+    }
+
+    /**
+     * Reserves memory for a load; {@link #add} releases it. Any thread. A queue must leave as much of the reserve free as it has
+     * outstanding, up to a third. So consumers that do not acknowledge cannot take all of it.
+     *
+     * @param outstandingBytes what the queue holds and cannot page out
+     * @param waiter if the reservation is refused, called once, on any thread, when it may succeed
+     */
+    public boolean reserve(long bytes, long outstandingBytes, Runnable waiter) {
+        long need = bytes + Math.min(outstandingBytes - bytes, reserveBytes() / 3);
+        if (outstandingBytes < ALLOWANCE_BYTES || need <= freeBytes(heldBytes.get())) {
+            add(bytes);
+            return true;
+        }
+        synchronized (waiters) {
+            waiters.put(waiter, need);
+            smallestNeed = Math.min(smallestNeed, need);
+        }
+        add(0); // Another thread may have released memory meanwhile.
+        return false;
+    }
+
+    /** Withdraws a waiter of {@link #reserve}. */
+    public void cancel(Runnable waiter) {
+        synchronized (waiters) {
+            waiters.remove(waiter);
+        }
+    }
+
+    private void wake() {
+        List<Runnable> woken = new ArrayList<>();
+        synchronized (waiters) {
+            smallestNeed = 0; // A release during the scan waits for it, and scans again.
+            long free = freeBytes(heldBytes.get());
+            waiters.entrySet().removeIf(waiter -> waiter.getValue() <= free && woken.add(waiter.getKey()));
+            smallestNeed = waiters.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
+        }
+        woken.forEach(Runnable::run);
+    }
+
+    private long reserveBytes() {
+        return connections.limitBytes() / 2 * 3;
+    }
+
+    /** What is left of the limit and the reserve. */
+    private long freeBytes(long held) {
+        long ceiling = limitBytes + reserveBytes();
+        return Math.min(ceiling < 0 ? Long.MAX_VALUE : ceiling, Long.MAX_VALUE / 2) - held;
     }
 
     /** Beyond which queues page out. */
@@ -110,16 +173,6 @@ public final class MemoryBudget {
     /** Whether publishers have to wait. Any thread. */
     public boolean isSpent() {
         return spent;
-    }
-
-    /** Whether so much is held that nothing should be loaded for consumers who do not acknowledge. Any thread. */
-    public boolean isOverdrawn() {
-        return heldBytes.get() > limitBytes + connections.limitBytes();
-    }
-
-    /** Whether so much is held that no large message should be loaded for anybody. Any thread. */
-    public boolean isExhausted() {
-        return heldBytes.get() > limitBytes + connections.limitBytes() * 3 / 2;
     }
 
     /** What queues and connections hold, as far as they have told. Any thread. */

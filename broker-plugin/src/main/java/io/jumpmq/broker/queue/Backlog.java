@@ -1,324 +1,250 @@
 package io.jumpmq.broker.queue;
 
-import java.util.NavigableSet;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All ready messages of a queue, in memory or paged out, and which of them leaves next.
+ * A queue's ready messages, in one {@link PagedSequence} for each priority, and the choice of the next one.
  *
- * <p>A classic queue has one line. A quorum queue has one for each {@link Urgency}; each keeps its own order and is paged by itself, so
- * an urgent message passes a backlog that is on disk. Between the two, the rules of RabbitMQ 4.2 hold:
+ * <p>A classic queue delivers the highest priority first. A quorum queue has two priorities, normal and urgent, and the rules of
+ * RabbitMQ 4.2:
  *
  * <ol>
  *   <li>Requeued messages go first, the oldest first.
- *   <li>Two of three turns go to the urgent line.
+ *   <li>Two of three turns go to the urgent messages.
  *   <li>The third goes to the older head. So normal messages are never starved, and never pass an urgent one.
  * </ol>
  */
 final class Backlog {
     private static final int TURNS = 3;
 
-    /** Messages of one urgency, or all of a classic queue. */
-    private static final class Line {
-        final ReadyMessages ready;
-        final Paging paging;
+    private final QueueStorage storage;
+    private final boolean isQuorum;
+    private final Sum total = new Sum();
 
-        /** Its messages up to this position may have been delivered before. */
-        long seen = -1;
+    /** By ascending priority; each is created with its first message. */
+    private final @Nullable PagedSequence[] byLevel;
 
-        Line(ReadyMessages ready, Paging paging) {
-            this.ready = ready;
-            this.paging = paging;
-        }
-    }
+    /** Those that exist, in no order. */
+    private final List<PagedSequence> sequences = new ArrayList<>(1);
 
-    private final MessageLog log;
-    private final int maxPriority;
-    private final Line normal;
+    private final PagedSequence lowest;
 
-    /** In a classic queue, the same as {@link #normal}. */
-    private final Line urgent;
+    /** No level above this one has messages. */
+    private int top;
 
-    private final Line[] lines;
     private int turn;
-    private boolean ignoresUrgency;
+    private boolean ignoresPriorities;
 
     /** The last position of an urgent message that is redelivered although the log has no delivery count for it. */
     private long uncountedReturn = -1;
 
-    /** @param keepBytes {@link QueueOutput#keepBytes} */
-    Backlog(QueueSettings settings, MessageLog log, QueueStorage storage, LongSupplier keepBytes) {
-        this.log = log;
-        this.maxPriority = settings.maxPriority();
-        Function<Urgency, Line> line = urgency -> {
-            ReadyMessages ready = new ReadyMessages(settings.maxPriority());
-            return new Line(ready, new Paging(ready, urgency, log, storage, () -> share(keepBytes.getAsLong())));
-        };
-        this.normal = line.apply(settings.quorum() ? Urgency.NORMAL : Urgency.ANY);
-        this.urgent = settings.quorum() ? line.apply(Urgency.HIGH) : normal;
-        this.lines = settings.quorum() ? new Line[] {normal, urgent} : new Line[] {normal};
+    Backlog(QueueSettings settings, QueueStorage storage) {
+        this.storage = storage;
+        this.isQuorum = settings.quorum();
+        this.byLevel = new PagedSequence[isQuorum ? 2 : settings.maxPriority() + 1];
+        this.lowest = sequenceOf(0);
     }
 
-    // Sums.
+    private int levelOf(int priority) {
+        return Math.min(isQuorum ? priority / Priorities.QUORUM_HIGH : priority, byLevel.length - 1);
+    }
+
+    private PagedSequence sequenceOf(int priority) {
+        int level = levelOf(priority);
+        top = Math.max(top, level);
+        PagedSequence sequence = byLevel[level];
+        if (sequence == null) {
+            int width = isQuorum ? Priorities.QUORUM_HIGH : 1;
+            int highest = level == byLevel.length - 1 ? Priorities.ALL.highest() : (level + 1) * width - 1;
+            sequence = new PagedSequence(level, new Priorities(level * width, highest), storage, total);
+            byLevel[level] = sequence;
+            sequences.add(sequence);
+        }
+        return sequence;
+    }
 
     int count() {
-        return normal.ready.count() + (urgent == normal ? 0 : urgent.ready.count());
+        return total.count;
     }
 
     /** Size of the bodies. */
     long bytes() {
-        return normal.ready.bytes() + (urgent == normal ? 0 : urgent.ready.bytes());
+        return total.bytes;
     }
 
-    /** How many take memory. */
-    int heldCount() {
-        return normal.ready.heldCount() + (urgent == normal ? 0 : urgent.ready.heldCount());
-    }
-
-    /** Size of the bodies that take memory. */
-    long heldBytes() {
-        return normal.ready.heldBytes() + (urgent == normal ? 0 : urgent.ready.heldBytes());
-    }
-
-    int pagedOutCount() {
-        return count() - heldCount();
-    }
-
-    /** {@link Paging#comingBytes}. */
-    long comingBytes() {
-        return normal.paging.comingBytes() + (urgent == normal ? 0 : urgent.paging.comingBytes());
-    }
-
-    /** Whether a line has stopped in front of a message that cannot be read. */
+    /** Whether a sequence has stopped in front of a message that cannot be read. Any thread. */
     boolean isStopped() {
-        return normal.paging.isStopped() || urgent.paging.isStopped();
+        return Arrays.stream(byLevel).anyMatch(sequence -> sequence != null && sequence.isStopped());
     }
 
     // In and out.
 
     /** Adds a message that was published after all others. */
     void append(QueueEntry entry) {
-        lineOf(entry).ready.append(entry);
+        sequenceOf(entry.priority()).append(entry);
     }
 
-    /** Puts a delivered message back to its place. */
+    /** Puts a delivered message back in its place. */
     void restore(QueueEntry entry) {
-        lineOf(entry).ready.restore(entry);
-        noteRedelivered(entry);
+        markSeen(entry);
+        sequenceOf(entry.priority()).insert(entry);
     }
 
-    /** What leaves next; null if nothing is ready, or it is paged out. */
+    /** Notes that a message has passed straight through to a consumer. */
+    void passed(QueueEntry entry) {
+        sequenceOf(entry.priority()).passed(entry);
+    }
+
+    /** The next message; null if none is ready, or it is paged out. */
     @Nullable QueueEntry head() {
-        return next().ready.head();
+        return total.count == 0 ? null : next().head();
     }
 
-    boolean isHeadHere() {
-        return head() != null;
-    }
-
-    /** Takes the head away, which must be here. */
+    /** Removes the head, which must be in memory. */
     QueueEntry take() {
-        Line line = next();
-        if (!line.ready.hasReturns()) {
+        PagedSequence sequence = next();
+        if (isQuorum && !sequence.hasReturns()) {
             turn = (turn + 1) % TURNS;
         }
-        return line.ready.take();
+        return sequence.take();
     }
 
-    /** Whether messages leave in the order of publishing, as they must while the queue moves to another node. */
-    void ignoreUrgency(boolean ignores) {
-        ignoresUrgency = ignores;
+    /** Sets whether messages leave in the order of publishing, as they must while the queue moves to another node. */
+    void ignorePriorities(boolean ignores) {
+        ignoresPriorities = ignores;
     }
 
-    /** Takes away what was published first; urgency must be {@linkplain #ignoreUrgency ignored}, and the head here. */
-    QueueEntry takeOldest() {
-        return next().ready.takeOldest();
-    }
-
-    /** Drops all messages, and leaves the log as it is. */
-    void clear() {
-        for (Line line : lines) {
-            line.ready.clear();
+    /** Removes all messages; see {@link PagedSequence#clear}. */
+    void clear(Consumer<QueueEntry> held) {
+        while (total.count > 0) {
+            next().clear(held);
         }
     }
 
-    private Line lineOf(QueueEntry entry) {
-        return entry.urgent ? urgent : normal;
-    }
-
-    private boolean areBothInUse() {
-        return urgent != normal && urgent.ready.count() > 0 && normal.ready.count() > 0;
-    }
-
-    private Line next() {
-        if (!areBothInUse()) {
-            return urgent.ready.count() > 0 ? urgent : normal;
-        }
-        boolean hasReturns = normal.ready.hasReturns();
-        if (!ignoresUrgency && hasReturns != urgent.ready.hasReturns()) {
-            return hasReturns ? normal : urgent;
-        }
-        // Of a paged-out head only a lower bound is known. If that wins, the head is loaded, and compared again.
-        boolean byAge = ignoresUrgency || hasReturns || turn == TURNS - 1;
-        return byAge && normal.ready.headPosition() < urgent.ready.headPosition() ? normal : urgent;
-    }
-
-    // Expiry: at the head of each line, so that neither keeps the other's messages alive.
-
-    /** Takes away a head that has expired; null if there is none in memory. */
-    @Nullable QueueEntry takeExpired(long nowMillis) {
-        for (Line line : lines) {
-            QueueEntry head = line.ready.head();
-            if (head != null && head.expiresAtMillis() <= nowMillis) {
-                return line.ready.take();
+    /** The sequence whose turn it is. Only this one reads ahead: two would push each other out of memory. */
+    PagedSequence next() {
+        for (; top > 0; top--) {
+            PagedSequence highest = byLevel[top];
+            if (highest != null && !highest.isEmpty()) {
+                return ignoresPriorities ? oldest() : isQuorum ? ofQuorum(highest) : highest;
             }
         }
-        return null;
+        return lowest;
     }
 
-    /** The paging of a line whose head has to be loaded because it may have expired; null if there is none. */
-    @Nullable Paging dueToExpire(long nowMillis) {
-        for (Line line : lines) {
-            if (!line.ready.isHeadHere() && expiresAtMillis(line, false) <= nowMillis) {
-                return line.paging;
-            }
+    private PagedSequence ofQuorum(PagedSequence urgent) {
+        boolean hasReturns = lowest.hasReturns();
+        if (hasReturns != urgent.hasReturns()) {
+            return hasReturns ? lowest : urgent;
         }
-        return null;
+        return hasReturns || turn == TURNS - 1 ? oldest() : urgent;
     }
 
-    /** When a head expires, of those that do not wait for the log. */
-    long nextExpiryMillis(boolean isLoadPutOff) {
-        return Math.min(expiresAtMillis(normal, isLoadPutOff), expiresAtMillis(urgent, isLoadPutOff));
+    /** Of a paged-out head only a lower bound is known. If that wins, the head is loaded and compared again. */
+    private PagedSequence oldest() {
+        PagedSequence oldest = lowest;
+        for (PagedSequence sequence : sequences) {
+            oldest = sequence.headPosition() < oldest.headPosition() ? sequence : oldest;
+        }
+        return oldest;
     }
 
-    private static long expiresAtMillis(Line line, boolean isLoadPutOff) {
-        boolean waits =
-                line.paging.isHeadComing() || ((isLoadPutOff || line.paging.isStopped()) && !line.ready.isHeadHere());
-        return waits ? QueueEntry.NEVER : line.ready.headExpiresAtMillis();
+    // Expiry: at the head of a classic queue, and at both heads of a quorum queue.
+
+    /** The sequence whose head is the next to expire. */
+    PagedSequence nextToExpire(long nowMillis) {
+        PagedSequence urgent = isQuorum ? byLevel[1] : null;
+        if (urgent == null) {
+            return next();
+        }
+        boolean isNormalFirst = lowest.headExpiresAtMillis() <= Math.max(nowMillis, urgent.headExpiresAtMillis());
+        return isNormalFirst ? lowest : urgent;
     }
 
-    // What only the log has.
+    // Paging.
 
-    /** The paging of the line whose turn it is. Only that one reads ahead: two would push each other out of memory for ever. */
-    Paging paging() {
-        return next().paging;
+    /** Each sequence with messages gets an equal share of what the queue may keep in memory. */
+    long share(long keepBytes) {
+        int inUse = 0;
+        for (PagedSequence sequence : sequences) {
+            inUse += sequence.isEmpty() ? 0 : 1;
+        }
+        return keepBytes / Math.max(1, inUse);
     }
 
-    private long share(long keepBytes) {
-        return areBothInUse() ? keepBytes / 2 : keepBytes;
-    }
-
-    /** Pages out what will leave last, until about so much is held. */
     void pageOut(long keepBytes) {
-        for (Line line : lines) {
-            line.paging.pageOut(share(keepBytes));
+        long share = share(keepBytes);
+        for (PagedSequence sequence : sequences) {
+            sequence.pageOut(share);
         }
     }
 
-    /** The log has these, from before a restart. */
+    /** See {@link PagedSequence#resume}. */
+    void resume() {
+        sequences.forEach(PagedSequence::resume);
+    }
+
+    /** The log has these messages from before a restart. */
     void recover(LogListener.Recovered found) {
-        for (Line line : lines) {
-            line.seen = Math.min(found.seen(), found.last());
-        }
-        if (urgent == normal) {
-            normal.paging.recover(found, found.count(), found.bytes());
-        } else {
-            Priorities low = Urgency.NORMAL.priorities();
-            Priorities high = Urgency.HIGH.priorities();
-            normal.paging.recover(found, found.count(low), found.bytes(low));
-            urgent.paging.recover(found, found.count(high), found.bytes(high));
-        }
-    }
-
-    /** {@link Paging#loaded}, for the line that has asked. */
-    boolean loaded(LogListener.Loaded loaded, Function<LogListener.Stored, QueueEntry> entries) {
-        for (Line line : lines) {
-            if (line.paging.loaded(loaded, stored -> joined(line, entries.apply(stored)))) {
-                return true;
+        for (LogListener.Group group : found.ready()) {
+            if (group.count() > 0) {
+                PagedSequence sequence = sequenceOf(group.priority());
+                sequence.recover(found.first(), found.last(), group.count(), group.bytes());
+                sequence.seen = Math.min(found.seen(), found.last());
             }
         }
-        return false;
+        // The head's expiry must be known. One message is enough: there may be thousands of queues.
+        (isQuorum ? sequences : List.of(next())).forEach(sequence -> sequence.load(1, Long.MAX_VALUE, 0));
     }
 
-    private QueueEntry joined(Line line, QueueEntry loaded) {
-        loaded.urgent = line != normal;
-        loaded.acquiredCount = Math.max(loaded.acquiredCount, loaded.position() <= line.seen ? 1 : 0);
-        return loaded;
-    }
-
-    /** One that died cannot be read. */
-    void noteUnreadable(LogListener.Unreadable dead) {
-        normal.paging.noteUnreadable(dead);
-    }
-
-    /**
-     * Drops all messages, in the log too.
-     *
-     * @param unacknowledged positions to spare: those of one line lie between those of the other
-     * @param forget called with each message that is in memory
-     */
-    void purge(NavigableSet<Long> unacknowledged, Consumer<QueueEntry> forget) {
-        for (Line line : lines) {
-            line.paging.purge((first, last) -> {
-                long from = first;
-                for (long spared : unacknowledged.subSet(first, true, last, true)) {
-                    deleteAll(from, spared - 1);
-                    from = spared + 1;
-                }
-                deleteAll(from, last);
-            });
-            while (line.ready.count() > 0) {
-                forget.accept(line.ready.take());
-            }
-        }
-    }
-
-    private void deleteAll(long first, long last) {
-        if (first <= last) {
-            log.deleteAll(first, last);
-        }
+    void loaded(LogListener.Loaded loaded) {
+        Objects.requireNonNull(byLevel[loaded.ticket()]).loaded(loaded);
     }
 
     // Which messages are redelivered when they come from the log.
 
-    /** A message is delivered, here or at the queue's former home. */
+    /** Notes that a message has been delivered, here or on the queue's former node. */
     void markSeen(QueueEntry entry) {
-        Line line = lineOf(entry);
-        line.seen = Math.max(line.seen, entry.position());
-        noteRedelivered(entry);
-    }
-
-    private void noteRedelivered(QueueEntry entry) {
-        if (entry.urgent && entry.redelivered() && entry.deliveryCount == 0) {
+        PagedSequence sequence = sequenceOf(entry.priority());
+        sequence.seen = Math.max(sequence.seen, entry.position());
+        if (sequence != lowest && entry.redelivered() && entry.deliveryCount == 0) {
             uncountedReturn = Math.max(uncountedReturn, entry.position());
         }
     }
 
     /**
-     * {@link MessageQueue#noteSeen}. An urgent message that has passed the backlog must not make all of that redelivered, so it counts
-     * only if the log could not tell by its delivery count.
+     * See {@link MessageQueue#noteSeen}. A message that has passed a backlog of lower priority must not make all of that redelivered,
+     * so it counts only if the log could not tell by its delivery count.
      */
     long noteSeen(boolean hasUnacknowledged, long nextPosition) {
-        if (maxPriority > 0) {
+        if (!isQuorum && byLevel.length > 1) {
             return hasUnacknowledged ? Long.MAX_VALUE : noteSeenByPriority(nextPosition);
         }
-        boolean hasUncounted = urgent.ready.count() > 0 && urgent.ready.headPosition() <= uncountedReturn;
-        return Math.max(normal.seen, hasUnacknowledged || hasUncounted ? urgent.seen : -1);
+        PagedSequence urgent = byLevel[byLevel.length - 1];
+        boolean counts = urgent != null && (hasUnacknowledged || urgent.headPosition() <= uncountedReturn);
+        return Math.max(lowest.seen, urgent != null && counts ? urgent.seen : -1);
     }
 
     private long noteSeenByPriority(long nextPosition) {
-        ReadyMessages ready = normal.ready;
-        long[] fresh = {ready.pagedOutCount() > 0 ? normal.seen + 1 : nextPosition};
-        ready.forEach(entry -> fresh[0] = entry.redelivered() ? fresh[0] : Math.min(fresh[0], entry.position()));
-        ready.forEach(entry -> {
-            if (entry.redelivered() && entry.logged && entry.position() > fresh[0]) {
-                entry.deliveryCount = Math.max(1, entry.deliveryCount);
-                log.returned(entry);
+        List<QueueEntry> held = new ArrayList<>();
+        long firstUnseen = nextPosition;
+        for (PagedSequence sequence : sequences) {
+            sequence.forEachHeld(held::add);
+            firstUnseen = Math.min(firstUnseen, sequence.firstUnseenPagedOut());
+        }
+        for (QueueEntry entry : held) {
+            firstUnseen = entry.redelivered() ? firstUnseen : Math.min(firstUnseen, entry.position());
+        }
+        for (QueueEntry entry : held) {
+            if (entry.position() > firstUnseen) {
+                storage.recordReturn(entry);
             }
-        });
-        return fresh[0] - 1;
+        }
+        return firstUnseen - 1;
     }
 }

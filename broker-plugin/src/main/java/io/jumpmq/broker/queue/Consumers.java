@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Who consumes from a queue, who of them may be served, and who is next. Times are those of its {@link MessageQueue}. */
+/** A queue's consumers: which may join, and when deliveries pause. Its {@link Dispatcher} chooses among them. */
 final class Consumers {
     /**
      * How long the successor of a cancelled single active consumer waits for what that still holds. Clients cancel their
@@ -14,26 +14,10 @@ final class Consumers {
 
     private final boolean singleActive;
 
-    /** Whether a consumer of higher priority takes over from the single active one. */
-    private final boolean takesOver;
+    private final Dispatcher dispatcher;
 
     /** In the order in which they came. */
     private final List<QueueConsumer> all = new ArrayList<>();
-
-    /**
-     * Those of them that may be served and were not found without room when their turn came. Who fills up and has room
-     * again before the next turn keeps it.
-     */
-    private final RoundRobin roundRobin = new RoundRobin();
-
-    /** If there is one, nobody else is served: the single active consumer or the exclusive one. */
-    private @Nullable QueueConsumer active;
-
-    /**
-     * Outranks the active one, which gets nothing more, and takes over when that has settled all it holds: so no two consumers work at
-     * once, and order holds.
-     */
-    private @Nullable QueueConsumer challenger;
 
     /**
      * Consumers that have left while they held messages which come back: surely if their channel has closed, probably if it
@@ -48,27 +32,18 @@ final class Consumers {
 
     Consumers(boolean singleActive, boolean isQuorum) {
         this.singleActive = singleActive;
-        this.takesOver = singleActive && isQuorum;
+        this.dispatcher = singleActive ? new SingleActiveDispatcher(isQuorum) : new RoundRobinDispatcher();
     }
 
     /** Whether a consumer can be taken on: not if one has the queue for itself, or wants it and cannot have it. */
     boolean mayJoin(QueueConsumer consumer) {
-        return !(singleActive ? consumer.exclusive() : isTaken(consumer));
+        return singleActive ? !consumer.exclusive() : active() == null && (!consumer.exclusive() || all.isEmpty());
     }
 
-    /** Takes a consumer on, which {@linkplain #mayJoin may join}. */
+    /** Adds a consumer that {@linkplain #mayJoin may join}. */
     void add(QueueConsumer consumer) {
-        if (active == null && (singleActive || consumer.exclusive())) {
-            active = consumer;
-        }
         all.add(consumer);
-        roundRobin.enter(consumer);
-        findChallenger();
-        resume(consumer);
-    }
-
-    private boolean isTaken(QueueConsumer newcomer) {
-        return active != null || (newcomer.exclusive() && !all.isEmpty());
+        dispatcher.add(consumer);
     }
 
     /**
@@ -78,59 +53,30 @@ final class Consumers {
      * @return whether any was known
      */
     boolean remove(List<QueueConsumer> leaving, boolean closing, long nowMillis) {
-        boolean any = false;
-        for (QueueConsumer consumer : leaving) {
-            if (all.remove(consumer)) {
-                roundRobin.exit(consumer);
-                draining.remove(consumer);
-                any = true;
-                if (consumer.unacknowledged > 0 && (closing || (singleActive && consumer == active))) {
-                    long untilMillis = closing ? QueueEntry.NEVER : nowMillis + CANCELLED_WAIT_MILLIS;
-                    awaited.add(new Awaited(consumer, untilMillis));
-                }
+        List<QueueConsumer> known = leaving.stream().filter(all::remove).toList();
+        for (QueueConsumer consumer : known) {
+            draining.remove(consumer);
+            if (consumer.unacknowledged > 0 && (closing || (singleActive && consumer == active()))) {
+                awaited.add(new Awaited(consumer, closing ? QueueEntry.NEVER : nowMillis + CANCELLED_WAIT_MILLIS));
             }
         }
-        if (active != null && leaving.contains(active)) {
-            active = singleActive ? successor() : null;
-        }
-        findChallenger();
-        resume(active);
-        return any;
+        dispatcher.remove(new ArrayList<>(known));
+        return !known.isEmpty();
     }
 
-    /** Parts with all, whatever they hold. */
+    /** Removes all consumers, whatever they hold. */
     List<QueueConsumer> removeAll() {
-        List<QueueConsumer> leaving = all();
+        List<QueueConsumer> leaving = new ArrayList<>(all);
         all.clear();
-        leaving.forEach(roundRobin::exit);
         awaited.clear();
         draining.clear();
-        active = null;
-        challenger = null;
+        dispatcher.remove(leaving);
         return leaving;
     }
 
-    /**
-     * Who gets the next message; null if nobody can. Those whose turn comes while they have no room lose it; so do those
-     * who only lack credit, and they ask for it.
-     */
-    @Nullable QueueConsumer next() {
-        if (challenger != null || isAwaiting()) {
-            return null;
-        }
-        QueueConsumer consumer = roundRobin.first();
-        while (consumer != null) {
-            if (consumer.hasRoom()) {
-                if (!consumer.lacksCredit()) {
-                    return consumer;
-                }
-                consumer.wantsCredit = true;
-                consumer.endpoint().wantsCredit(consumer);
-            }
-            roundRobin.leave(consumer);
-            consumer = roundRobin.first();
-        }
-        return null;
+    /** The consumer that is to get this message; null if none can take it now. */
+    @Nullable QueueConsumer next(QueueEntry entry) {
+        return isAwaiting() ? null : dispatcher.next(entry);
     }
 
     /** What credit a consumer cannot use goes back with {@link #endDrains}. */
@@ -147,7 +93,7 @@ final class Consumers {
             int unused = consumer.credit;
             if (unused == 0) {
                 draining.remove(i);
-            } else if (!isMoreComing || !consumer.hasRoom() || (active != null && active != consumer)) {
+            } else if (!isMoreComing || !consumer.hasRoom() || (active() != null && active() != consumer)) {
                 draining.remove(i);
                 consumer.credit = 0;
                 consumer.endpoint().creditReturned(consumer, unused);
@@ -172,28 +118,13 @@ final class Consumers {
                 : QueueEntry.NEVER;
     }
 
-    /** A consumer has been served: it has its next turn after the others. */
     void served(QueueConsumer consumer) {
-        roundRobin.leave(consumer);
-        roundRobin.join(consumer);
+        dispatcher.served(consumer);
     }
 
-    /** Gives a consumer that lost its turn a new one, if it has room again and may be served. A takeover that is due happens first. */
+    /** See {@link Dispatcher#resume}. */
     void resume(@Nullable QueueConsumer consumer) {
-        QueueConsumer next = challenger;
-        if (next != null && active != null && active.unacknowledged == 0) {
-            roundRobin.leave(active);
-            active = next;
-            challenger = null;
-            rejoin(next);
-        }
-        rejoin(consumer);
-    }
-
-    private void rejoin(@Nullable QueueConsumer consumer) {
-        if (consumer != null && consumer.hasRoom() && (active == null || active == consumer)) {
-            roundRobin.join(consumer);
-        }
+        dispatcher.resume(consumer);
     }
 
     int count() {
@@ -205,22 +136,6 @@ final class Consumers {
     }
 
     @Nullable QueueConsumer active() {
-        return active;
-    }
-
-    private void findChallenger() {
-        QueueConsumer best = takesOver ? successor() : null;
-        challenger = best != null && active != null && best.priority() > active.priority() ? best : null;
-    }
-
-    /** Who becomes the single active consumer: of those with the highest priority the one that came first. */
-    private @Nullable QueueConsumer successor() {
-        QueueConsumer best = null;
-        for (QueueConsumer consumer : all) {
-            if (best == null || consumer.priority() > best.priority()) {
-                best = consumer;
-            }
-        }
-        return best;
+        return dispatcher.active();
     }
 }

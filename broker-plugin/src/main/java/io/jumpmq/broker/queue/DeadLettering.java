@@ -1,181 +1,198 @@
 package io.jumpmq.broker.queue;
 
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.function.Function;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /**
- * What becomes of a queue's messages that die: they are dropped, or go to the dead-letter exchange; those that must not get
- * lost are kept until their dead letters are safe.
+ * Publishes a queue's dead messages to its dead-letter exchange, as far as it has credit. The others wait in a {@link PagedSequence},
+ * on disk if memory is short, and are sent in the order in which they were published.
+ *
+ * <p>With the strategy {@code at-least-once}, a message stays in the queue's counts until its dead letter is safe. One that failed is
+ * retried after a while, and others pass it. Otherwise a message leaves the counts when it is sent. If its target cannot be reached, it
+ * waits again, and nothing is sent until the retry.
  */
 final class DeadLettering {
+    /** For {@code at-least-once}; as many as in RabbitMQ. */
+    static final int MAX_IN_FLIGHT = 32;
+
+    static final long RETRY_MILLIS = 1_000;
+
     private final QueueOutput output;
-    private final MessageLog log;
     private final QueueStorage storage;
     private final QueueCounters counters;
-    private final PendingDeadLetters pending = new PendingDeadLetters();
 
+    /** Those that wait, and those that are {@link #kept}. */
+    private final Sum total = new Sum();
+
+    private final PagedSequence waiting;
+
+    /** Sent under {@code at-least-once}, and not yet safe. */
+    private final Set<QueueEntry> kept = new LinkedHashSet<>();
+
+    /** Those of them that wait for the retry. */
+    private final List<QueueEntry> failed = new ArrayList<>();
+
+    private long retryAtMillis = QueueEntry.NEVER;
     private boolean hasExchange;
     private boolean atLeastOnce;
 
-    DeadLettering(QueueOutput output, MessageLog log, QueueStorage storage, QueueCounters counters) {
+    DeadLettering(QueueOutput output, QueueStorage storage, QueueCounters counters) {
         this.output = output;
-        this.log = log;
         this.storage = storage;
         this.counters = counters;
+        this.waiting = new PagedSequence(PagedSequence.DEAD, Priorities.ALL, storage, total);
     }
 
-    /** Follows new settings, also for those that wait. */
+    /** Applies new settings, also to the messages that wait. */
     void adopt(QueueSettings settings) {
         hasExchange = settings.deadLetterExchange() != null;
         atLeastOnce = settings.deadLettersAtLeastOnce();
         if (!atLeastOnce) {
-            pending.takeWaiting().forEach(dead -> sendOnce(dead.entry(), dead.reason()));
+            failed.stream().filter(this::unkeep).forEach(waiting::insert);
+            failed.clear();
+            retryAtMillis = QueueEntry.NEVER;
             send();
         }
     }
 
-    /** Messages that died and are kept. */
     int count() {
-        return pending.count();
+        return total.count;
     }
 
-    /** Size of their bodies. */
+    /** Size of the bodies. */
     long bytes() {
-        return pending.bytes();
+        return total.bytes;
     }
 
-    /** How many of them take memory. */
-    int heldCount() {
-        return pending.heldCount();
+    int pagedOutCount() {
+        return waiting.pagedOutCount();
     }
 
-    /** Size of the bodies that take memory. */
-    long heldBytes() {
-        return pending.heldBytes();
+    /** Whether dead letters wait for credit. */
+    boolean isBehind() {
+        return !waiting.isEmpty();
     }
 
-    /** When {@link #retry} has something to do. */
+    /** When {@link #tick} has something to do. */
     long retryAtMillis() {
-        return pending.retryAtMillis();
+        return retryAtMillis;
     }
 
-    /**
-     * Parts with an entry that is neither ready nor held.
-     *
-     * @return whether it is kept
-     */
-    boolean die(QueueEntry entry, DeathReason reason) {
+    /** Takes a message that is neither ready nor unacknowledged. */
+    void die(QueueEntry entry, DeathReason reason) {
         counters.died(reason);
         output.died(reason);
-        if (!atLeastOnce) {
-            sendOnce(entry, reason);
-            return false;
+        entry.death = reason;
+        if (atLeastOnce || isBehind() || !hasCredit()) {
+            storage.recordDeath(entry);
         }
-        if (entry.logged) {
-            log.died(entry, reason);
-        }
-        pending.add(entry, reason);
+        storage.countHeaders(entry);
+        waiting.insert(entry);
         send();
-        return true;
-    }
-
-    private void sendOnce(QueueEntry entry, DeathReason reason) {
-        if (hasExchange) {
-            storage.release(entry);
-            output.deadLetter(entry, reason);
-        } else {
-            output.dropped(reason);
-            storage.forget(entry);
-        }
     }
 
     private void send() {
-        pending.send(
-                dead -> output.deadLetter(dead.entry(), dead.reason()),
-                (dead, ticket) -> log.load(dead.position(), Priorities.ALL, 1, 1, ticket));
+        while (isBehind() && hasCredit()) {
+            if (waiting.head() == null) {
+                waiting.load(PagedSequence.MAX_LOAD_MESSAGES, output.keepBytes(), 0);
+                return;
+            }
+            send(waiting.take());
+        }
     }
 
-    /** A dead letter is safe, or had nowhere to go. */
+    private boolean hasCredit() {
+        boolean isOpen = atLeastOnce ? kept.size() < MAX_IN_FLIGHT : retryAtMillis == QueueEntry.NEVER;
+        return !hasExchange || (isOpen && output.hasDeadLetterCredit());
+    }
+
+    private void send(QueueEntry entry) {
+        DeathReason reason = Objects.requireNonNull(entry.death);
+        if (!hasExchange) {
+            output.dropped(reason);
+            storage.forget(entry);
+            return;
+        }
+        if (!atLeastOnce) {
+            storage.release(entry);
+        } else if (kept.add(entry)) {
+            total.add(1, entry.bodyBytes());
+        }
+        output.deadLetter(entry, reason);
+    }
+
+    private boolean unkeep(QueueEntry entry) {
+        boolean wasKept = kept.remove(entry);
+        if (wasKept) {
+            total.add(-1, -entry.bodyBytes());
+        }
+        return wasKept;
+    }
+
+    /** A dead letter is safe, or has been given up. */
     void delivered(QueueEntry entry) {
-        pending.delivered(entry);
+        unkeep(entry);
         storage.forget(entry);
         send();
     }
 
-    /** A dead letter has nowhere to go, or a queue refused it. */
+    /** A dead letter is to be sent again, unless it has been purged. */
     void failed(QueueEntry entry, long nowMillis) {
-        if (!pending.failed(entry, nowMillis)) {
-            storage.forget(entry);
+        if (entry.death == null) {
+            return;
         }
-    }
-
-    /** Tries again what is due. */
-    void retry(long nowMillis) {
-        pending.retry(nowMillis);
-        send();
-    }
-
-    /** Pages out those that wait; the log has them. */
-    void pageOut() {
-        pending.pageOut(storage::uncountHeaders);
-    }
-
-    /** The log has these, from before a restart. */
-    void recover(List<LogListener.Died> recovered) {
-        for (LogListener.Died dead : recovered) {
-            pending.recovered(new PendingDeadLetters.PagedOut(dead.position(), dead.bodyBytes()));
-            storage.recovered(1, dead.bodyBytes());
-        }
-        send();
-    }
-
-    /**
-     * One that died is there again, or cannot be read, and the others go on.
-     *
-     * @param entries makes an entry of what the log has
-     * @return whether it was waited for
-     */
-    boolean loaded(LogListener.Loaded loaded, Function<LogListener.Stored, QueueEntry> entries) {
-        PendingDeadLetters.PagedOut asked = pending.arrived(loaded.ticket());
-        if (asked == null) {
-            return false;
-        }
-        storage.dropped(1, asked.bodyBytes());
-        for (LogListener.Stored stored : loaded.messages()) {
-            DeathReason reason = stored.death();
-            if (stored.position() == asked.position() && reason != null) {
-                QueueEntry entry = entries.apply(stored);
-                storage.countPersistent(entry);
-                storage.countHeaders(entry);
-                resume(new PendingDeadLetters.Dead(entry, reason));
-            }
-        }
-        send();
-        return true;
-    }
-
-    private void resume(PendingDeadLetters.Dead dead) {
-        if (atLeastOnce) {
-            pending.resume(dead);
+        if (atLeastOnce && kept.contains(entry)) {
+            failed.add(entry);
         } else {
-            sendOnce(dead.entry(), dead.reason());
+            unkeep(entry);
+            storage.retain(entry);
+            storage.recordDeath(entry);
+            waiting.insert(entry);
+        }
+        retryAtMillis = Math.min(retryAtMillis, nowMillis + RETRY_MILLIS);
+    }
+
+    /** Retries what is due, and uses new credit. */
+    void tick(long nowMillis) {
+        if (retryAtMillis <= nowMillis) {
+            retryAtMillis = QueueEntry.NEVER;
+            failed.forEach(this::send);
+            failed.clear();
+        }
+        send();
+    }
+
+    void pageOut(long keepBytes) {
+        waiting.pageOut(keepBytes);
+    }
+
+    /** The log has these dead messages from before a restart. */
+    void recover(List<LogListener.Died> recovered) {
+        recovered.forEach(dead -> waiting.recover(dead.position(), dead.position(), 1, dead.bodyBytes()));
+        send();
+    }
+
+    void loaded(LogListener.Loaded loaded) {
+        waiting.loaded(loaded);
+        send();
+    }
+
+    /** The queue is about to be deleted: sends what waits in memory without credit, if nothing else would keep it. */
+    void flush() {
+        while (!atLeastOnce && retryAtMillis == QueueEntry.NEVER && waiting.head() != null) {
+            send(waiting.take());
         }
     }
 
-    /** Drops those that are kept. */
-    void purge() {
-        pending.takeUnderWay().forEach(dead -> storage.forget(dead.entry()));
-        pending.takeWaiting().forEach(dead -> storage.forget(dead.entry()));
-        for (PendingDeadLetters.PagedOut dead : pending.takePagedOut()) {
-            storage.dropped(1, dead.bodyBytes());
-            log.delete(dead.position());
-        }
-    }
-
-    /** The queue is deleted. */
-    void clear() {
-        pending.takeUnderWay();
-        pending.takeWaiting();
-        pending.takePagedOut();
+    /** Removes all messages; see {@link PagedSequence#clear}. */
+    void clear(Consumer<QueueEntry> held) {
+        List.copyOf(kept).stream().filter(this::unkeep).forEach(held);
+        failed.clear();
+        waiting.clear(held);
+        retryAtMillis = QueueEntry.NEVER;
     }
 }

@@ -27,8 +27,10 @@ import org.jspecify.annotations.Nullable;
 public final class MessageQueue {
     private static final long NEVER = QueueEntry.NEVER;
 
-    /** What a log needs to find a message again. */
-    private static final int PLACE_BYTES = 16;
+    /** The memory that the log's index needs for a paged-out message, and in addition for a dead one. */
+    private static final int INDEX_BYTES = 16;
+
+    private static final int DEAD_INDEX_BYTES = 112;
 
     private final String name;
     private final QueueOutput output;
@@ -51,9 +53,6 @@ public final class MessageQueue {
     /** Whether what counted as memory already can be paged out now: messages came back, or died and are kept. */
     private boolean mayPageOut;
 
-    /** Whether something is wanted from the log for which there is no room before the next {@link #tick}. */
-    private boolean isLoadPutOff;
-
     private final Consumers consumers;
 
     /** When {@code x-expires} has passed if nothing happens before. */
@@ -74,9 +73,9 @@ public final class MessageQueue {
         this.name = name;
         this.output = output;
         this.log = log;
-        this.storage = new QueueStorage(log);
-        this.deadLetters = new DeadLettering(output, log, storage, counters);
-        this.ready = new Backlog(settings, log, storage, output::keepBytes);
+        this.storage = new QueueStorage(settings, log, output);
+        this.deadLetters = new DeadLettering(output, storage, counters);
+        this.ready = new Backlog(settings, storage);
         this.consumers = new Consumers(settings.singleActiveConsumer(), settings.quorum());
         this.settings = settings;
         this.limits = new QueueLimits(settings);
@@ -111,13 +110,14 @@ public final class MessageQueue {
     /** A message that was published after all others is delivered, or waits. */
     private void take(QueueEntry entry, @Nullable PublishTicket ticket, long nowMillis) {
         nextPosition = entry.position() + 1;
-        QueueConsumer consumer = ready.count() == 0 ? consumers.next() : null;
+        QueueConsumer consumer = ready.count() == 0 ? consumers.next(entry) : null;
         if (consumer != null) {
             if (consumer.noAck()) {
                 PublishTicket.accept(ticket); // It leaves in this moment: nothing to store.
             } else {
-                store(entry, ticket);
+                storage.store(entry, ticket);
             }
+            ready.passed(entry);
             deliver(consumer, entry);
         } else if (limits.forbidWaiting()
                 && entry.expiresAtMillis() <= nowMillis
@@ -126,25 +126,13 @@ public final class MessageQueue {
             PublishTicket.accept(ticket); // It had to be delivered at once or not at all: nothing to store either.
             die(entry, DeathReason.EXPIRED);
         } else {
-            store(entry, ticket);
+            storage.store(entry, ticket);
             storage.countHeaders(entry);
             ready.append(entry);
             dropOverflow();
             dropExpired(nowMillis);
             readAhead();
         }
-    }
-
-    private void store(QueueEntry entry, @Nullable PublishTicket ticket) {
-        if (isPersistent(entry.message())) {
-            storage.append(entry, ticket);
-        } else {
-            PublishTicket.accept(ticket);
-        }
-    }
-
-    private boolean isPersistent(Message message) {
-        return settings.durable() && (settings.quorum() || message.header().persistent());
     }
 
     /** The log says that everything up to and including this position is durable. */
@@ -161,9 +149,8 @@ public final class MessageQueue {
      * @return null if none is ready; {@link #awaitsLoad} tells whether one will be
      */
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
-        dropExpired(nowMillis);
         renewLease(nowMillis);
-        if (!ready.isHeadHere()) {
+        if (headToDeliver(nowMillis) == null) {
             counters.getEmpty++;
             return null;
         }
@@ -268,13 +255,11 @@ public final class MessageQueue {
         }
     }
 
-    /**
-     * The dead letter has nowhere to go, or a queue refused it: it is to be tried again, if dead letters must not get lost
-     * still.
-     */
+    /** The dead letter did not arrive, and is to be sent again after a while. */
     public void deadLetterFailed(QueueEntry entry, long nowMillis) {
         if (!deleted) {
             deadLetters.failed(entry, nowMillis);
+            mayPageOut = true;
         }
     }
 
@@ -285,8 +270,12 @@ public final class MessageQueue {
      */
     public int purge() {
         int count = ready.count() + deadLetters.count();
-        deadLetters.purge();
-        ready.purge(unacked.positions(), storage::forget);
+        boolean hasMoreInLog = storage.hasMoreInLog();
+        deadLetters.clear(storage::forget);
+        ready.clear(storage::forget);
+        if (hasMoreInLog) {
+            storage.deleteAll(nextPosition, unacked.positions());
+        }
         consumers.endDrains(false);
         return count;
     }
@@ -301,7 +290,7 @@ public final class MessageQueue {
      */
     public List<QueueConsumer> dismiss() {
         moving = true;
-        ready.ignoreUrgency(true);
+        ready.ignorePriorities(true);
         unusedAtMillis = NEVER;
         return consumers.removeAll();
     }
@@ -319,7 +308,7 @@ public final class MessageQueue {
     /** The new home is lost: the queue stays. */
     public void stay(long nowMillis) {
         moving = false;
-        ready.ignoreUrgency(false);
+        ready.ignorePriorities(false);
         takeBackAll(nowMillis);
         renewLease(nowMillis);
     }
@@ -332,11 +321,10 @@ public final class MessageQueue {
      * @return null if none is ready; {@link #awaitsLoad} tells whether one will be
      */
     public @Nullable Transfer transfer(long after, long nowMillis) {
-        dropExpired(nowMillis);
-        if (!ready.isHeadHere()) {
+        if (headToDeliver(nowMillis) == null) {
             return null;
         }
-        QueueEntry entry = ready.takeOldest();
+        QueueEntry entry = ready.take();
         return new Transfer(handedOut(entry, hold(entry, null)), entry.expiresAtMillis(), after);
     }
 
@@ -493,23 +481,23 @@ public final class MessageQueue {
         dropExpired(nowMillis);
     }
 
-    /** Deletes the queue with all messages and consumers; whatever it is asked to do afterwards has no effect. */
-    public void delete() {
+    /** Deletes the queue with its consumers, and returns how many messages it dropped. Later calls have no effect. */
+    public long delete() {
         if (deleted) {
-            return;
+            return 0;
         }
+        deadLetters.flush();
+        long dropped = messages();
         deleted = true;
         unusedAtMillis = NEVER;
-        ready.clear();
-        deadLetters.clear();
+        ready.clear(entry -> {});
+        deadLetters.clear(entry -> {});
         unacked.clear();
-        if (settings.durable() || log.loads()) {
-            log.deleteQueue();
-        }
-        storage.clear();
+        storage.deleteQueue();
         for (QueueConsumer consumer : consumers.removeAll()) {
             consumer.endpoint().cancelled(consumer);
         }
+        return dropped;
     }
 
     /** Somebody declared the queue again: it is not unused. */
@@ -525,16 +513,14 @@ public final class MessageQueue {
 
     /** Does what is due. To be called at {@link #nextDeadline}, or later. */
     public void tick(long nowMillis) {
-        if (isLoadPutOff) {
-            isLoadPutOff = false;
-            dropOverflow();
-        }
+        ready.resume();
+        dropOverflow();
         dropExpired(nowMillis);
         if (unusedAtMillis <= nowMillis) {
             unusedAtMillis = NEVER;
             output.unused(UnusedReason.EXPIRED);
         }
-        deadLetters.retry(nowMillis);
+        deadLetters.tick(nowMillis);
         consumers.tick(nowMillis);
         deliverReady(nowMillis);
     }
@@ -542,7 +528,10 @@ public final class MessageQueue {
     /** When {@link #tick} has something to do; {@link Long#MAX_VALUE}: never. Any call may change it. */
     public long nextDeadline() {
         long ofQueue = Math.min(Math.min(unusedAtMillis, consumers.awaitedUntilMillis()), deadLetters.retryAtMillis());
-        return Math.min(ofQueue, ready.nextExpiryMillis(isLoadPutOff));
+        PagedSequence first = ready.nextToExpire(Long.MIN_VALUE);
+        return first.head() == null && deadLetters.isBehind()
+                ? ofQueue
+                : Math.min(ofQueue, first.headExpiresAtMillis());
     }
 
     public String name() {
@@ -558,14 +547,19 @@ public final class MessageQueue {
         return ready.count();
     }
 
-    /** How many messages take memory, delivered ones and {@linkplain #dead dead} ones among them. */
+    /** Ready, unacknowledged and {@linkplain #dead dead} messages. */
+    public long messages() {
+        return (long) ready.count() + unacked.count() + deadLetters.count();
+    }
+
+    /** How many of them are in memory. */
     public int heldMessages() {
-        return ready.heldCount() + unacked.count() + deadLetters.heldCount();
+        return (int) (messages() - storage.pagedOut());
     }
 
     /** Size of their bodies. */
     public long heldBytes() {
-        return ready.heldBytes() + unacked.bytes() + deadLetters.heldBytes();
+        return ready.bytes() + unacked.bytes() + deadLetters.bytes() - storage.pagedOutBytes();
     }
 
     /** Messages that died and are kept until their dead letters are safe. */
@@ -583,12 +577,37 @@ public final class MessageQueue {
         return storage.headerBytes();
     }
 
-    /** What those take of memory that only the log has: their places in it, and large ones that are being loaded. */
-    public long pagedOutFootprint() {
-        return (long) ready.pagedOutCount() * PLACE_BYTES + ready.comingBytes();
+    /** All memory that the queue's messages take, with their places in the log's index and reservations for loads. */
+    public long footprint() {
+        return (long) heldMessages() * Message.OVERHEAD_BYTES
+                + heldBytes()
+                + storage.headerBytes()
+                + (long) storage.pagedOut() * INDEX_BYTES
+                + (long) deadLetters.pagedOutCount() * DEAD_INDEX_BYTES
+                + storage.reservedBytes();
     }
 
-    /** Size of their bodies. */
+    /** The queue's statistics. Any thread; they may be a moment old. */
+    public QueueFigures figures() {
+        QueueConsumer active = activeConsumer();
+        return new QueueFigures(
+                ready(),
+                readyBytes(),
+                unacknowledged(),
+                unacknowledgedBytes(),
+                storage.pagedOut(),
+                dead(),
+                deadBytes(),
+                heldBytes(),
+                persistent(),
+                persistentBytes(),
+                isStopped(),
+                consumers(),
+                active == null ? null : active.tag(),
+                counters);
+    }
+
+    /** Size of the bodies of the ready messages. */
     public long readyBytes() {
         return ready.bytes();
     }
@@ -656,6 +675,7 @@ public final class MessageQueue {
     private void refuse(QueueEntry entry, @Nullable PublishTicket ticket) {
         counters.refused++;
         if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX) {
+            nextPosition = entry.position() + 1; // Its dead letter may have to wait in the log.
             die(entry, DeathReason.MAXLEN);
         } else if (ticket == null) {
             output.dropped(DeathReason.MAXLEN);
@@ -716,43 +736,52 @@ public final class MessageQueue {
 
     /** Parts with an entry that is neither ready nor held. */
     private void die(QueueEntry entry, DeathReason reason) {
-        mayPageOut |= deadLetters.die(entry, reason);
+        deadLetters.die(entry, reason);
+        mayPageOut |= deadLetters.isBehind();
     }
 
     // Limits in number, size and time.
 
-    /** Messages that died count as long as they are kept: else nothing would bound them. */
+    /** Under {@code at-least-once}, dead messages count until their dead letters are safe, as in RabbitMQ. */
     private boolean wouldOverflow(QueueEntry entry) {
+        int dead = settings.deadLettersAtLeastOnce() ? 1 : 0;
         return limits.requireRefusal(
-                ready.count() + deadLetters.count() + 1L, ready.bytes() + deadLetters.bytes() + entry.bodyBytes());
+                ready.count() + dead * deadLetters.count() + 1L,
+                ready.bytes() + dead * deadLetters.bytes() + entry.bodyBytes());
     }
 
     private void dropOverflow() {
         while (limits.requireDrop(ready.count(), ready.bytes())) {
-            if (!ready.isHeadHere()) {
-                load(ready.paging()); // Then it goes on.
+            if (ready.head() == null) {
+                load(ready.next(), deadLetters.isBehind());
                 return;
             }
             die(ready.take(), DeathReason.MAXLEN);
         }
     }
 
-    /** Drops from the head what has expired. What has expired behind another message waits until it gets there. */
+    /**
+     * Drops expired messages from the head; one behind another message waits until it gets there. Paged-out messages are not loaded
+     * for this while dead letters wait, because the log is read faster than these are written.
+     */
     private void dropExpired(long nowMillis) {
-        for (QueueEntry head = ready.takeExpired(nowMillis); head != null; head = ready.takeExpired(nowMillis)) {
-            die(head, DeathReason.EXPIRED);
-        }
-        Paging due = ready.dueToExpire(nowMillis);
-        if (due != null) {
-            loadUnlessHoarded(due); // Then it goes on.
+        while (ready.count() > 0) {
+            PagedSequence first = ready.nextToExpire(nowMillis);
+            if (first.headExpiresAtMillis() > nowMillis) {
+                return;
+            } else if (first.head() != null) {
+                die(first.take(), DeathReason.EXPIRED);
+            } else if (deadLetters.isBehind()) {
+                return;
+            } else {
+                load(first, true);
+            }
         }
     }
 
     private QueueEntry newEntry(Message message, long position, long expiresAtMillis) {
-        int priority = Math.min(settings.maxPriority(), message.header().priority());
-        QueueEntry entry = new QueueEntry(message, position, expiresAtMillis, priority);
-        entry.urgent = settings.quorum() && Urgency.of(message) == Urgency.HIGH;
-        return entry;
+        return new QueueEntry(
+                message, position, expiresAtMillis, message.header().priority());
     }
 
     private void renewLease(long nowMillis) {
@@ -763,17 +792,26 @@ public final class MessageQueue {
 
     /** Delivers what is ready to whoever has room, until there is nothing more to deliver or nobody more with room. */
     private void deliverReady(long nowMillis) {
-        dropExpired(nowMillis);
-        while (ready.isHeadHere()) {
-            QueueConsumer consumer = consumers.next();
+        for (QueueEntry head = headToDeliver(nowMillis); head != null; head = headToDeliver(nowMillis)) {
+            QueueConsumer consumer = consumers.next(head);
             if (consumer == null) {
                 break;
             }
             deliver(consumer, ready.take());
-            dropExpired(nowMillis);
         }
         readAhead();
-        consumers.endDrains(ready.paging().isHeadComing());
+        consumers.endDrains(ready.next().isHeadComing());
+    }
+
+    /** The next message that has not expired; null if none is ready, or it is paged out. */
+    private @Nullable QueueEntry headToDeliver(long nowMillis) {
+        dropExpired(nowMillis);
+        QueueEntry head = ready.head();
+        while (head != null && head.expiresAtMillis() <= nowMillis) {
+            die(ready.next().take(), DeathReason.EXPIRED); // A quorum queue's other head waits to be loaded.
+            head = ready.head();
+        }
+        return head;
     }
 
     // What only the log has.
@@ -806,80 +844,62 @@ public final class MessageQueue {
 
     /**
      * Pages out the end of the queue, until about so much is held: the log has it, or gets it.
-     * Without effect where the log cannot load, and in a queue with priorities.
+     * Without effect where the log cannot load.
      */
     public void pageOut(long keepBytes) {
         if (log.loads() && !deleted) {
-            deadLetters.pageOut();
+            deadLetters.pageOut(keepBytes);
             ready.pageOut(keepBytes);
         }
     }
 
     /**
-     * Whether the next message is on its way from the log: {@link #loaded} will bring it. If not, {@link #get} finds it
-     * at this time, or none is there.
+     * Whether the next message is paged out and can be loaded; if so, it is, and {@link #loaded} follows. If not, {@link #get} finds it
+     * at this time, or none is there. For callers that hold a bounded number of messages: the load never waits for memory.
      */
     public boolean awaitsLoad(long nowMillis) {
-        dropExpired(nowMillis); // What comes behind it may be stored.
-        if (ready.count() == 0 || ready.isHeadHere()) {
+        return awaitsLoad(false, nowMillis);
+    }
+
+    /** The same. If the caller {@code accumulates} any number of messages, the load starts only if memory can be reserved */
+    public boolean awaitsLoad(boolean accumulates, long nowMillis) {
+        if (headToDeliver(nowMillis) != null || ready.count() == 0) {
             return false;
         }
-        load(ready.paging());
-        return !ready.paging().isStopped();
+        load(ready.next(), accumulates);
+        return !ready.next().isStopped();
     }
 
-    /** Loads on while there are consumers and little is left. */
+    /** Whether a load of the next message is in flight. */
+    public boolean isLoading() {
+        return ready.next().isHeadComing();
+    }
+
     private void readAhead() {
-        if (consumers.count() > 0 && ready.paging().isRunningLow()) {
-            loadUnlessHoarded(ready.paging());
+        if (storage.pagedOut() > 0 && consumers.count() > 0 && ready.next().isRunningLow()) {
+            load(ready.next(), true);
         }
     }
 
-    /** Whether nothing more is loaded for who acknowledges: memory is full, and with the next message they would hold more than a little. */
-    public boolean isHoarded() {
-        return unacked.bytes() + storage.headerBytes() + ready.paging().nextBytes() >= Paging.READ_AHEAD_BYTES
-                && !output.mayLoad();
+    private void load(PagedSequence sequence, boolean accumulates) {
+        long outstanding = unacked.bytes()
+                + storage.headerBytes()
+                + (long) deadLetters.pagedOutCount() * DEAD_INDEX_BYTES
+                + sequence.nextBytes();
+        sequence.load(PagedSequence.MAX_LOAD_MESSAGES, ready.share(output.keepBytes()), accumulates ? outstanding : 0);
     }
 
-    private void loadUnlessHoarded(Paging paging) {
-        if (isHoarded()) {
-            isLoadPutOff = true;
-        } else {
-            load(paging);
-        }
-    }
-
-    /** All that is loaded may die, and the log is read faster than dead letters are written. */
-    private void load(Paging paging) {
-        if (output.takesDeadLetters()) {
-            paging.load();
-        } else {
-            isLoadPutOff = true;
-        }
-    }
-
-    /** What {@link MessageLog#load} was asked for. */
+    /** Takes the answer to a {@link MessageLog#load}. */
     public void loaded(LogListener.Loaded loaded, long nowMillis) {
-        if (deadLetters.loaded(loaded, this::entryOf)) {
-            loaded.unreadable().forEach(ready::noteUnreadable);
-        }
-        if (deleted || !ready.loaded(loaded, this::entryOf)) {
+        if (deleted) {
             return;
+        } else if (loaded.ticket() == PagedSequence.DEAD) {
+            deadLetters.loaded(loaded);
+        } else {
+            ready.loaded(loaded);
         }
         dropOverflow();
         deliverReady(nowMillis);
-        if (!ready.isHeadHere() && settings.maxPriority() > 0) {
-            ready.paging().load(); // It needs all to know the first.
-        }
-    }
-
-    private QueueEntry entryOf(LogListener.Stored stored) {
-        QueueEntry entry = newEntry(stored.message(), stored.position(), stored.expiresAtMillis());
-        entry.logged = true;
-        entry.persistent = isPersistent(stored.message());
-        entry.acquiredCount = stored.deliveryCount();
-        entry.deliveryCount = stored.deliveryCount();
-        return entry;
     }
 
     private void deliver(QueueConsumer consumer, QueueEntry entry) {

@@ -101,8 +101,13 @@ public final class QueueConsumer {
         return windowBytes > 0 && !wantsCredit && (noAck || prefetch == 0 || unacknowledged < prefetch);
     }
 
-    boolean lacksCredit() {
-        return needsCredit && credit == 0;
+    /** Whether it takes a message now that its turn has come. If it only lacks credit, it asks for some. */
+    boolean takesTurn() {
+        if (hasRoom() && needsCredit && credit == 0) {
+            wantsCredit = true;
+            endpoint.wantsCredit(this);
+        }
+        return hasRoom();
     }
 
     @Override

@@ -16,7 +16,7 @@ public final class QueueEntry {
     private Message message;
     private final long position;
     private final long expiresAtMillis;
-    private final int priority;
+    private final byte priority;
 
     /** How often it was delivered and came back. */
     int acquiredCount;
@@ -28,8 +28,8 @@ public final class QueueEntry {
     boolean persistent;
     /** Whether its headers are counted among those that take memory. */
     boolean headersCounted;
-    /** Whether it belongs to the urgent line of a quorum queue: see {@link Backlog}. */
-    boolean urgent;
+    /** Why it died, until its dead letter is safe. */
+    @Nullable DeathReason death;
 
     @Nullable QueueConsumer consumer;
 
@@ -40,7 +40,7 @@ public final class QueueEntry {
         this.message = message;
         this.position = position;
         this.expiresAtMillis = expiresAtMillis;
-        this.priority = priority;
+        this.priority = (byte) priority;
     }
 
     public Message message() {
@@ -62,9 +62,9 @@ public final class QueueEntry {
         return expiresAtMillis;
     }
 
-    /** Between 0 and the queue's maximum. */
+    /** From 0 to 255. It selects the message's sequence in the {@link Backlog}. */
     public int priority() {
-        return priority;
+        return Byte.toUnsignedInt(priority);
     }
 
     /** Whether it was delivered before and came back. */

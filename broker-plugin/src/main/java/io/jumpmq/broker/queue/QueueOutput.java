@@ -8,9 +8,8 @@ public interface QueueOutput {
     /**
      * A message has left the queue and is to be published to the dead-letter exchange; called only if the queue has
      * one. Answered with {@link MessageQueue#deadLettered} once the dead letter is as safe as the message was (or has
-     * nowhere to go): until then the log keeps the original, so that a crash in between loses nothing. If dead letters must
-     * not get lost, one that has nowhere to go, or that a queue refused, is answered with {@link
-     * MessageQueue#deadLetterFailed}, and this is called again after a while.
+     * nowhere to go): until then the log keeps the original, so that a crash in between loses nothing. One that is to be sent again is answered with {@link
+     * MessageQueue#deadLetterFailed}.
      */
     void deadLetter(QueueEntry entry, DeathReason reason);
 
@@ -26,10 +25,11 @@ public interface QueueOutput {
     default void dropped(DeathReason reason) {}
 
     /**
-     * Whether there is memory for more messages from the log, although consumers hold many already, or they are large. If not,
-     * {@link MessageQueue#tick} is to be called when it may be asked again.
+     * Reserves memory for a load from the log. If that is refused, {@link MessageQueue#tick} is called once memory has been released.
+     *
+     * @param outstandingBytes what the queue holds and cannot page out, with the next message; 0 if the load adds nothing to that
      */
-    default boolean mayLoad() {
+    default boolean reserve(long bytes, long outstandingBytes) {
         return true;
     }
 
@@ -38,8 +38,8 @@ public interface QueueOutput {
         return Long.MAX_VALUE;
     }
 
-    /** Whether dead letters get away as fast as they come, so that more messages may be loaded. If not, as for {@link #mayLoad}. */
-    default boolean takesDeadLetters() {
+    /** Whether another dead letter may be sent. If not, an answer to one or a {@link MessageQueue#tick} follows when credit is back. */
+    default boolean hasDeadLetterCredit() {
         return true;
     }
 

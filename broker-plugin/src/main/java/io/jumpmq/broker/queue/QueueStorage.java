@@ -1,44 +1,76 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import java.util.ArrayDeque;
+import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
 
-/** What a queue's messages take: which of them its log has, how many of all are persistent, and what headers take in memory. */
+/** Puts a queue's messages into its log and takes them out again, and accounts for where they are. */
 final class QueueStorage {
-
     private final MessageLog log;
-
-    private int persistent;
-    private long persistentBytes;
-
-    /** Of all messages that take memory. */
-    private long headerBytes;
+    private final QueueOutput output;
+    private final boolean isDurable;
+    private final boolean isQuorum;
+    private final boolean hasPriorities;
 
     /** In the order of their positions. */
     private final ArrayDeque<PendingConfirm> becomingDurable = new ArrayDeque<>();
 
-    QueueStorage(MessageLog log) {
+    /** Its count and size are those of all paged-out messages; its persistent part is that of the whole queue. */
+    private final Sum sum = new Sum();
+
+    private long headerBytes;
+    private long reservedBytes;
+    private boolean hasUnreadable;
+
+    QueueStorage(QueueSettings settings, MessageLog log, QueueOutput output) {
         this.log = log;
+        this.output = output;
+        this.isDurable = settings.durable();
+        this.isQuorum = settings.quorum();
+        this.hasPriorities = settings.maxPriority() > 0;
     }
 
-    /** How many messages are persistent, those among them that only the log has. */
+    MessageLog log() {
+        return log;
+    }
+
+    /** How many messages are persistent, paged-out ones included. */
     int persistent() {
-        return persistent;
+        return sum.persistent;
     }
 
-    /** Size of their bodies. */
     long persistentBytes() {
-        return persistentBytes;
+        return sum.persistentBytes;
     }
 
-    /** Size of what the messages in memory have beside their bodies; what several share counts for each. */
+    int pagedOut() {
+        return sum.count;
+    }
+
+    long pagedOutBytes() {
+        return sum.bytes;
+    }
+
+    /** Size of what the messages in memory have beside their bodies. A header that several share counts for each. */
     long headerBytes() {
         return headerBytes;
     }
 
-    /** Appends a persistent entry to the log, and sees to it that the publisher learns when it is durable. */
-    void append(QueueEntry entry, @Nullable PublishTicket ticket) {
+    /** Memory reserved for loads in flight. */
+    long reservedBytes() {
+        return reservedBytes;
+    }
+
+    // Writing.
+
+    /** Appends a new message to the log if it is persistent, and confirms it once it is safe. */
+    void store(QueueEntry entry, @Nullable PublishTicket ticket) {
+        if (!isPersistent(entry.message())) {
+            PublishTicket.accept(ticket);
+            return;
+        }
         entry.logged = true;
         countPersistent(entry);
         if (ticket != null) {
@@ -50,82 +82,21 @@ final class QueueStorage {
         }
     }
 
-    /** A publisher wants to know when all is durable that the log has by now. */
+    private boolean isPersistent(Message message) {
+        return isDurable && (isQuorum || message.header().persistent());
+    }
+
+    /** Confirms a ticket once everything that the log has by now is durable. */
     void awaitDurable(PublishTicket ticket) {
         becomingDurable.add(new PendingConfirm(PendingConfirm.NOTHING, ticket));
         durable(PendingConfirm.NOTHING);
     }
 
-    /** The log says that everything up to and including this position is durable. */
+    /** Everything up to and including this position is durable. */
     void durable(long position) {
         while (!becomingDurable.isEmpty() && becomingDurable.element().position() <= position) {
             becomingDurable.remove().accept();
         }
-    }
-
-    void countPersistent(QueueEntry entry) {
-        entry.persistent = true;
-        persistent++;
-        persistentBytes += entry.bodyBytes();
-    }
-
-    private void uncountPersistent(QueueEntry entry) {
-        if (entry.persistent) {
-            entry.persistent = false;
-            persistent--;
-            persistentBytes -= entry.bodyBytes();
-        }
-    }
-
-    /** An entry stays in memory. */
-    void countHeaders(QueueEntry entry) {
-        if (!entry.headersCounted) {
-            entry.headersCounted = true;
-            headerBytes += entry.headerBytes();
-        }
-    }
-
-    /** An entry that the log has leaves memory. */
-    void uncountHeaders(QueueEntry entry) {
-        if (entry.headersCounted) {
-            entry.headersCounted = false;
-            headerBytes -= entry.headerBytes();
-        }
-    }
-
-    /** An entry that is in memory says something else from now on, and does so in the log, too. */
-    void annotate(QueueEntry entry, MessageHeader header) {
-        uncountHeaders(entry);
-        entry.annotate(header);
-        countHeaders(entry);
-        if (entry.logged) {
-            log.annotated(entry, entry.persistent);
-        }
-    }
-
-    /** An entry leaves memory; the log gets it if it has not got it. */
-    void pageOut(QueueEntry entry) {
-        uncountHeaders(entry);
-        if (!entry.logged) {
-            entry.logged = true;
-            log.append(entry, false);
-        }
-    }
-
-    /** An entry is none of the queue's any more, but the log is to keep it. */
-    void release(QueueEntry entry) {
-        uncountPersistent(entry);
-        uncountHeaders(entry);
-    }
-
-    /** An entry is gone. No crash can lose it any more: its publisher need not wait for the log. */
-    void forget(QueueEntry entry) {
-        release(entry);
-        if (entry.logged) {
-            entry.logged = false;
-            log.delete(entry.position());
-        }
-        confirm(entry);
     }
 
     private void confirm(QueueEntry entry) {
@@ -135,23 +106,183 @@ final class QueueStorage {
         }
     }
 
-    /** The log has so many persistent ones, from before a restart. */
-    void recovered(int count, long bytes) {
-        persistent += count;
-        persistentBytes += bytes;
+    /** Gives a message in memory a new header, in the log too. */
+    void annotate(QueueEntry entry, MessageHeader header) {
+        uncountHeaders(entry);
+        entry.annotate(header);
+        countHeaders(entry);
+        if (entry.logged) {
+            log.annotated(entry, entry.persistent);
+        }
     }
 
-    /** So many persistent ones that only the log has are lost or deleted, or are counted one by one from now on. */
-    void dropped(int count, long bytes) {
-        persistent -= count;
-        persistentBytes -= bytes;
+    /** If a stored message has died, notes that in the log, so that it is not delivered after a restart. */
+    void recordDeath(QueueEntry entry) {
+        if (entry.logged && entry.death != null) {
+            log.died(entry, entry.death);
+        }
     }
 
-    /** The queue is deleted, and all that the log has of it: nobody can lose any more what the queue took over. */
-    void clear() {
-        persistent = 0;
-        persistentBytes = 0;
+    /** If a stored message is ready again, notes that in the log. With priorities, its position does not tell that after a restart. */
+    void recordReturn(QueueEntry entry) {
+        if (entry.logged && entry.redelivered() && entry.death == null) {
+            entry.deliveryCount = Math.max(1, entry.deliveryCount);
+            log.returned(entry);
+        }
+    }
+
+    // Messages in memory.
+
+    private void countPersistent(QueueEntry entry) {
+        if (!entry.persistent && isPersistent(entry.message())) {
+            entry.persistent = true;
+            sum.addPersistent(1, entry.bodyBytes());
+        }
+    }
+
+    /** A message stays in memory. */
+    void countHeaders(QueueEntry entry) {
+        if (!entry.headersCounted) {
+            entry.headersCounted = true;
+            headerBytes += entry.headerBytes();
+        }
+    }
+
+    private void uncountHeaders(QueueEntry entry) {
+        if (entry.headersCounted) {
+            entry.headersCounted = false;
+            headerBytes -= entry.headerBytes();
+        }
+    }
+
+    /** A message no longer counts for the queue, but the log keeps it. */
+    void release(QueueEntry entry) {
+        if (entry.persistent) {
+            entry.persistent = false;
+            sum.addPersistent(-1, -entry.bodyBytes());
+        }
+        uncountHeaders(entry);
+    }
+
+    /** Undoes {@link #release}. */
+    void retain(QueueEntry entry) {
+        countPersistent(entry);
+        countHeaders(entry);
+    }
+
+    /** A message is gone. No crash can lose it any more, so its publisher need not wait for the log. */
+    void forget(QueueEntry entry) {
+        release(entry);
+        entry.death = null;
+        if (entry.logged) {
+            entry.logged = false;
+            log.delete(entry.position());
+        }
+        confirm(entry);
+    }
+
+    // Paged-out messages. Each call also updates {@code part}, the sum of one sequence.
+
+    /** A message leaves memory; the log gets it if it does not have it. */
+    void pageOut(QueueEntry entry, Sum part) {
+        uncountHeaders(entry);
+        countPersistent(entry);
+        if (!entry.logged) {
+            entry.logged = true;
+            log.append(entry, false);
+            recordDeath(entry);
+        }
+        if (hasPriorities) {
+            recordReturn(entry);
+        }
+        countPagedOut(1, entry.bodyBytes(), entry.persistent, part);
+    }
+
+    private void countPagedOut(int count, long bytes, boolean arePersistent, Sum part) {
+        sum.add(count, bytes);
+        part.add(count, bytes);
+        if (arePersistent) {
+            part.addPersistent(count, bytes);
+        }
+    }
+
+    /** The log has these persistent messages from before a restart. */
+    void recovered(int count, long bytes, Sum part) {
+        countPagedOut(count, bytes, true, part);
+        sum.addPersistent(count, bytes);
+    }
+
+    /** See {@link QueueOutput#reserve}. */
+    boolean reserve(long bytes, long outstandingBytes) {
+        boolean isGranted = output.reserve(bytes, outstandingBytes);
+        reservedBytes += isGranted ? bytes : 0;
+        return isGranted;
+    }
+
+    void unreserve(long bytes) {
+        reservedBytes -= bytes;
+    }
+
+    /** A message is in memory again. */
+    QueueEntry loaded(LogListener.Stored stored, int priority, Sum part) {
+        QueueEntry entry = new QueueEntry(stored.message(), stored.position(), stored.expiresAtMillis(), priority);
+        entry.logged = true;
+        entry.persistent = isPersistent(stored.message());
+        entry.acquiredCount = stored.deliveryCount();
+        entry.deliveryCount = stored.deliveryCount();
+        entry.death = stored.death();
+        countHeaders(entry);
+        countPagedOut(-1, -entry.bodyBytes(), entry.persistent, part);
+        return entry;
+    }
+
+    /** A message cannot be read. The log keeps what is left of it until the queue is purged. */
+    void unreadable(int bodyBytes, Sum part) {
+        hasUnreadable = true;
+        boolean isPersistent = part.persistent > 0;
+        countPagedOut(-1, -bodyBytes, isPersistent, part);
+        if (isPersistent) {
+            sum.addPersistent(-1, -bodyBytes);
+        }
+    }
+
+    /** All paged-out messages of a sequence are gone. */
+    void dropped(Sum part) {
+        sum.addPersistent(-part.persistent, -part.persistentBytes);
+        part.addPersistent(-part.persistent, -part.persistentBytes);
+        countPagedOut(-part.count, -part.bytes, false, part);
+    }
+
+    /** Whether the log has messages that no entry in memory stands for. */
+    boolean hasMoreInLog() {
+        return sum.count > 0 || hasUnreadable;
+    }
+
+    /** Deletes all messages below {@code end} from the log, except the spared ones. */
+    void deleteAll(long end, NavigableSet<Long> spared) {
+        hasUnreadable = false;
+        long from = 0;
+        for (long position : spared) {
+            deleteRange(from, position - 1);
+            from = position + 1;
+        }
+        deleteRange(from, end - 1);
+    }
+
+    private void deleteRange(long first, long last) {
+        if (first <= last) {
+            log.deleteAll(first, last);
+        }
+    }
+
+    /** Deletes the queue from the log. Its publishers are confirmed: nothing can be lost any more. */
+    void deleteQueue() {
+        if (isDurable || log.loads()) {
+            log.deleteQueue();
+        }
+        sum.addPersistent(-sum.persistent, -sum.persistentBytes);
         headerBytes = 0;
+        reservedBytes = 0;
         durable(Long.MAX_VALUE);
     }
 }

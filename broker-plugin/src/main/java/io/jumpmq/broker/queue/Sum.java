@@ -1,37 +1,20 @@
 package io.jumpmq.broker.queue;
 
-/** How many messages there are, and the size of their bodies; of the persistent ones, too. */
+/** A number of messages and the size of their bodies, and the same for those of them that are persistent. */
 final class Sum {
     int count;
     long bytes;
     int persistent;
     long persistentBytes;
 
-    Sum() {}
-
-    /** So many that are all persistent. */
-    Sum(int count, long bytes) {
-        this.count = count;
-        this.bytes = bytes;
-        this.persistent = count;
-        this.persistentBytes = bytes;
+    /** Negative values subtract. */
+    void add(int messages, long bodyBytes) {
+        count += messages;
+        bytes += bodyBytes;
     }
 
-    void add(QueueEntry entry) {
-        count++;
-        bytes += entry.bodyBytes();
-        if (entry.persistent) {
-            persistent++;
-            persistentBytes += entry.bodyBytes();
-        }
-    }
-
-    void remove(int bodyBytes, boolean isPersistent) {
-        count--;
-        bytes -= bodyBytes;
-        if (isPersistent) {
-            persistent--;
-            persistentBytes -= bodyBytes;
-        }
+    void addPersistent(int messages, long bodyBytes) {
+        persistent += messages;
+        persistentBytes += bodyBytes;
     }
 }

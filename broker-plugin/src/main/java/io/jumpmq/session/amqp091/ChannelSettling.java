@@ -110,6 +110,7 @@ final class ChannelSettling {
                 source.queue().settle(loop, Settlement.REQUEUE, delivery);
             }
         } else if (delivery == null) {
+            fetched.requireMemory(queue);
             counters.gotNothing(isQuorum);
             channel.send(new Method.BasicGetEmpty());
         } else {

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.Priorities;
-import io.jumpmq.broker.queue.Urgency;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.NotWrittenException;
 import io.jumpmq.store.format.DamageHandler;
@@ -287,10 +286,6 @@ public final class MessageSegments {
     /** Where the next messages of a queue with these priorities are, from a position on; at least one if there is any. */
     public List<Slot> find(long queue, long from, Priorities priorities, int maxMessages, int maxBytes) {
         return index.find(queue, from, (mark, priority) -> priorities.contains(priority), maxMessages, maxBytes);
-    }
-
-    public List<Slot> find(long queue, long from, Urgency urgency, int maxMessages, int maxBytes) {
-        return find(queue, from, urgency.priorities(), maxMessages, maxBytes);
     }
 
     // Space, and what cannot be read.

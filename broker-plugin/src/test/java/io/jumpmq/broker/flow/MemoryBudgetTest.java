@@ -1,7 +1,10 @@
 package io.jumpmq.broker.flow;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class MemoryBudgetTest {
@@ -35,5 +38,31 @@ class MemoryBudgetTest {
         assertEquals(MIB, large.throttleBytes());
         large.add(1000 * MIB);
         assertEquals(64 << 10, large.throttleBytes());
+    }
+
+    @Test
+    void aRefusedReservationIsWokenOnceWhenItFits() {
+        MemoryBudget budget = new MemoryBudget(40 * MIB, 8 * MIB, () -> {});
+        AtomicInteger wakes = new AtomicInteger();
+        budget.add(48 * MIB);
+
+        assertFalse(budget.reserve(MIB, 20 * MIB, wakes::incrementAndGet));
+        budget.add(-MIB + 1);
+        assertEquals(0, wakes.get());
+        budget.add(-1);
+        budget.add(-1);
+        assertEquals(1, wakes.get());
+        assertTrue(budget.reserve(MIB, 20 * MIB, wakes::incrementAndGet));
+        assertEquals(48 * MIB - 1, budget.heldBytes());
+    }
+
+    @Test
+    void consumersThatDoNotAcknowledgeLeaveAReserveForOtherQueues() {
+        MemoryBudget budget = new MemoryBudget(40 * MIB, 8 * MIB, () -> {});
+        budget.add(48 * MIB);
+
+        assertTrue(budget.reserve(3 * MIB, 3 * MIB, () -> {}), "one large message");
+        assertFalse(budget.reserve(3 * MIB, 3 * MIB, () -> {}), "the reserve is used up");
+        assertTrue(budget.reserve(MIB, 1000, () -> {}), "small messages are within the allowance");
     }
 }

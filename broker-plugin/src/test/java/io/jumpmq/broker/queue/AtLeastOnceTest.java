@@ -2,7 +2,6 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -42,7 +41,7 @@ class AtLeastOnceTest {
         fail(entry);
         assertThat(log.records).containsExactly("+a", "xa");
         assertThat(test.queue.persistent()).isEqualTo(1);
-        test.pass(PendingDeadLetters.RETRY_MILLIS);
+        test.pass(DeadLettering.RETRY_MILLIS);
         test.queue.deadLettered(entry);
         assertThat(log.records).containsExactly("+a", "xa", "-a");
         assertThat(test.queue.persistent()).isZero();
@@ -54,8 +53,8 @@ class AtLeastOnceTest {
         List<QueueEntry> entries = rejected("a", "b");
         assertThat(sent()).containsExactly("a rejected", "b rejected");
         fail(entries.get(0), entries.get(1));
-        assertThat(test.queue.nextDeadline()).isEqualTo(test.now + PendingDeadLetters.RETRY_MILLIS);
-        test.pass(PendingDeadLetters.RETRY_MILLIS - 1);
+        assertThat(test.queue.nextDeadline()).isEqualTo(test.now + DeadLettering.RETRY_MILLIS);
+        test.pass(DeadLettering.RETRY_MILLIS - 1);
         assertThat(sent()).isEmpty();
         test.pass(1);
         assertThat(sent()).containsExactly("a rejected", "b rejected");
@@ -64,29 +63,27 @@ class AtLeastOnceTest {
 
     @Test
     void noneOvertakesOneThatIsBeingLoaded() {
-        PendingDeadLetters pending = new PendingDeadLetters();
-        pending.recovered(new PendingDeadLetters.PagedOut(0, 1));
-        pending.add(rejected("later").get(0), DeathReason.REJECTED);
-        List<PendingDeadLetters.Dead> sent = new ArrayList<>();
-        List<Integer> tickets = new ArrayList<>();
+        PagingTest.PagingLog paging = new PagingTest.PagingLog();
+        dieAll(new QueueUnderTest(rules, paging), 1);
+        QueueUnderTest after = new QueueUnderTest(rules, paging);
+        paging.queue = after.queue;
+        after.queue.recover(new LogListener.Recovered(0, 0, 0, 0, -1, List.of(new LogListener.Died(0, 2))));
+        after.reject(after.consumeOne("later"));
+        assertThat(after.output.deadLetters).isEmpty();
 
-        pending.send(sent::add, (dead, ticket) -> tickets.add(ticket));
-        assertThat(sent).isEmpty();
-
-        pending.arrived(tickets.get(0));
-        pending.send(sent::add, (dead, ticket) -> tickets.add(ticket));
-        assertThat(sent).hasSize(1);
+        paging.answerAll();
+        assertThat(after.output.deadLetters).containsExactly("m0 rejected", "later rejected");
     }
 
     @Test
     void noMoreThanSomeAreUnderWayAndTheOldestComeFirst() {
         String[] bodies = IntStream.range(0, 100).mapToObj(i -> "m" + i).toArray(String[]::new);
         List<QueueEntry> entries = rejected(bodies);
-        assertThat(sent()).hasSize(PendingDeadLetters.MAX_UNDER_WAY);
+        assertThat(sent()).hasSize(DeadLettering.MAX_IN_FLIGHT);
         fail(entries.get(0));
         test.queue.deadLettered(entries.get(1));
-        assertThat(sent()).containsExactly("m" + PendingDeadLetters.MAX_UNDER_WAY + " rejected");
-        test.pass(PendingDeadLetters.RETRY_MILLIS);
+        assertThat(sent()).containsExactly("m" + DeadLettering.MAX_IN_FLIGHT + " rejected");
+        test.pass(DeadLettering.RETRY_MILLIS);
         assertThat(sent()).containsExactly("m0 rejected");
         assertThat(test.queue.dead()).isEqualTo(99);
     }
@@ -124,7 +121,7 @@ class AtLeastOnceTest {
             }
         }
         queue.queue.deadLetterFailed(queue.output.deadEntries.get(0), queue.now);
-        queue.pass(PendingDeadLetters.RETRY_MILLIS);
+        queue.pass(DeadLettering.RETRY_MILLIS);
         assertThat(queue.output.deadLetters).containsExactly("a " + reason.text(), "a " + reason.text());
     }
 
@@ -134,19 +131,19 @@ class AtLeastOnceTest {
         fail(entry);
         test.publish("b");
         assertThat(test.queue.purge()).isEqualTo(2);
-        test.pass(PendingDeadLetters.RETRY_MILLIS);
+        test.pass(DeadLettering.RETRY_MILLIS);
         test.queue.deadLettered(entry);
         assertThat(log.records).containsExactly("+a", "xa", "+b", "-a", "-b");
         assertThat(test.queue.dead()).isZero();
     }
 
     @Test
-    void withoutTheStrategyALostDeadLetterIsLost() {
+    void withoutTheStrategyAFailedDeadLetterIsSentAgainAtOnce() {
         QueueEntry entry = rejected("a").get(0);
         fail(entry);
         test.queue.update(Rules.plain().quorum().deadLettering().settings(), test.now);
         assertThat(sent()).containsExactly("a rejected", "a rejected");
-        fail(entry);
+        test.queue.deadLettered(entry);
         assertThat(log.records).containsExactly("+a", "xa", "-a");
     }
 
@@ -164,7 +161,7 @@ class AtLeastOnceTest {
         after.publish("refused");
         assertThat(after.queue.counters().refused()).isEqualTo(1);
         paging.answerAll();
-        assertThat(after.queue.heldMessages()).isEqualTo(PendingDeadLetters.MAX_UNDER_WAY);
+        assertThat(after.queue.heldMessages()).as("five loads of seven").isEqualTo(35);
         requireAllSent(after, paging);
     }
 
@@ -181,7 +178,7 @@ class AtLeastOnceTest {
     void whatWaitsNeedsNoMemoryAndIsLoadedWhenItsTurnComes() {
         PagingTest.PagingLog paging = new PagingTest.PagingLog();
         QueueUnderTest queue = withDeadOnDisk(paging);
-        assertThat(queue.queue.heldMessages()).isEqualTo(PendingDeadLetters.MAX_UNDER_WAY);
+        assertThat(queue.queue.heldMessages()).isEqualTo(DeadLettering.MAX_IN_FLIGHT);
         assertThat(queue.queue.dead()).isEqualTo(100);
         requireAllSent(queue, paging);
     }
@@ -196,7 +193,7 @@ class AtLeastOnceTest {
         assertThat(paging.kept).isEmpty();
         assertThat(queue.queue.persistent()).isZero();
         assertThat(queue.queue.heldHeaderBytes()).isZero();
-        assertThat(queue.output.deadLetters).hasSize(PendingDeadLetters.MAX_UNDER_WAY);
+        assertThat(queue.output.deadLetters).hasSize(DeadLettering.MAX_IN_FLIGHT);
     }
 
     private static List<LogListener.Died> dieAll(QueueUnderTest queue, int count) {

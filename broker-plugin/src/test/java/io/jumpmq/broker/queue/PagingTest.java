@@ -383,12 +383,22 @@ class PagingTest {
                     new Message("", new byte[0], BasicFormat.INSTANCE.header(properties), ("m" + i).getBytes(UTF_8));
             log.kept.put((long) i, new LogListener.Stored(i, message, Long.MAX_VALUE, 0, null));
         }
-        priorities.recover(new LogListener.Recovered(0, 19, 20, 50, -1, List.of()));
+        priorities.recover(new LogListener.Recovered(
+                0,
+                19,
+                -1,
+                List.of(),
+                IntStream.range(0, 5)
+                        .mapToObj(priority -> new LogListener.Group(priority, 4, 10))
+                        .toList()));
         assertThat(priorities.awaitsLoad(NOW)).isTrue();
         log.answerAll();
         List<String> order = new ArrayList<>();
-        for (Delivery entry = priorities.get(true, NOW); entry != null; entry = priorities.get(true, NOW)) {
-            order.add(body(entry));
+        assertThat(log.read).as("only the head is loaded").isEqualTo(1);
+        for (int i = 0; i < 20; i++) {
+            priorities.awaitsLoad(NOW);
+            log.answerAll();
+            order.add(body(Objects.requireNonNull(priorities.get(true, NOW))));
         }
         assertThat(order).hasSize(20).startsWith("m4", "m9", "m14", "m19", "m3");
     }

@@ -182,6 +182,7 @@ final class QueueModel implements QueueSubject {
         if (tooMuch && settings.overflow() != Overflow.DROP_HEAD) {
             refused++;
             if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX) {
+                positions++;
                 die(item, DeathReason.MAXLEN);
             }
             events.add(id + " refused");

@@ -12,6 +12,18 @@ final class RecordingOutput implements QueueOutput {
     final List<UnusedReason> unused = new ArrayList<>();
 
     int defaultDeliveryLimit = Integer.MAX_VALUE;
+    boolean hasCredit = true;
+    boolean hasMemory = true;
+
+    @Override
+    public boolean hasDeadLetterCredit() {
+        return hasCredit;
+    }
+
+    @Override
+    public boolean reserve(long bytes, long outstandingBytes) {
+        return hasMemory || outstandingBytes == 0;
+    }
 
     @Override
     public int defaultDeliveryLimit() {

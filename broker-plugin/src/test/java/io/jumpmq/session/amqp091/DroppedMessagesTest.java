@@ -88,15 +88,23 @@ class DroppedMessagesTest {
     }
 
     @Test
-    void messagesAndDeadLettersForAnUnreachableNodeAreCounted() {
+    void messagesForAnUnreachableNodeAreCountedAndDeadLettersWait() {
         client.play(deadLettersTo("far"));
         nodes.stall();
         client.play(publish("routing-key=far").repeat(2));
         nodes.cut();
         nodes.cut();
         client.play(publish("routing-key=far").repeat(3) + TO_Q);
-        assertDropped(
-                Map.of(DropReason.LINK_LOST, 2L, DropReason.UNREACHABLE, 3L, DropReason.DEAD_LETTER_UNREACHABLE, 1L));
+        assertDropped(Map.of(DropReason.LINK_LOST, 2L, DropReason.UNREACHABLE, 3L));
+        assertThat(nodes.near
+                        .broker()
+                        .catalog()
+                        .vhost("/")
+                        .queue("q")
+                        .port()
+                        .figures()
+                        .dead())
+                .isOne();
     }
 
     @Test

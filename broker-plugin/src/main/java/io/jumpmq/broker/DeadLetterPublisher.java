@@ -8,7 +8,6 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.DeadLetter;
-import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueEntry;
@@ -26,13 +25,13 @@ import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dead letters on their way from one queue to others. Each queue answers for itself, so that a dead letter that has to be
- * sent again goes to those alone that do not have it yet. On the loop of the queue in which the messages died.
+ * Publishes one queue's dead letters, on its loop. Each target answers for itself, so a dead letter that is sent again goes only to
+ * those that lack it.
  *
- * <p>Those on their way count as this node's memory, so that a slow link or disk stops publishers. They do not wait for credit: two nodes with
- * alarms would wait for each other for ever. It is loading from the log that waits while they {@linkplain #areBehind are behind}.
+ * <p>Like any publisher it has limited credit: a window of bytes in flight, and little more once a target's node is congested. Unlike a
+ * client it gets that little again whenever the target is empty, because draining the dead letters may be what ends an alarm.
  */
-final class DeadLetterDeliveries {
+final class DeadLetterPublisher {
     /** Told what became of a dead letter. */
     interface Sender {
         /** Why a target queue does not have it; null: all have it, and there is at least one. */
@@ -42,12 +41,16 @@ final class DeadLetterDeliveries {
     private static final long WINDOW_BYTES = 4 << 20;
     private static final long MAX_AHEAD_BYTES = 512 << 10;
 
+    /** The interval at which a congested target is asked whether it is empty. */
+    private static final long ASK_AGAIN_MILLIS = 100;
+
     private final QueueContext context;
     private final Catalog catalog;
     private final MemoryBudget memory;
     private final QueueRecord source;
     private final Loop home;
     private final Sender sender;
+    private final Runnable onCredit;
 
     /** Who has taken a dead letter that others have refused. Weak: its queue may be purged meanwhile. */
     private final Map<QueueEntry, Set<QueuePort>> taken = new WeakHashMap<>();
@@ -63,7 +66,8 @@ final class DeadLetterDeliveries {
 
     private boolean isAsking;
 
-    DeadLetterDeliveries(QueueContext context, QueueRecord source, Loop home, Sender sender) {
+    DeadLetterPublisher(QueueContext context, QueueRecord source, Loop home, Sender sender, Runnable onCredit) {
+        this.onCredit = onCredit;
         this.context = context;
         this.catalog = context.commands().catalog();
         this.memory = context.memory();
@@ -139,39 +143,29 @@ final class DeadLetterDeliveries {
         memory.add(bytes);
     }
 
-    /**
-     * Whether no more should come for now. An alarm may end only when messages are consumed, so it holds up nobody who waits for some: neither
-     * at this queue, until memory is overdrawn, nor at that of its dead letters.
-     *
-     * @param isAwaited whether somebody waits for this queue's messages
-     */
-    boolean areBehind(boolean isAwaited) {
+    /** Whether another dead letter may be sent. If not, an answer or a call of {@code onCredit} follows. */
+    boolean hasCredit() {
         QueuePort target = lastTarget;
-        HomeCongestion there = target == null ? null : context.backpressure().congestionAt(target);
-        if (target == null || there == null) {
+        if (aheadBytes > 0 && target != null && context.backpressure().congestionAt(target) == null) {
             aheadBytes = 0;
-        } else if (!there.alarm().isEmpty()) {
-            if (isAwaited && !memory.isOverdrawn()) {
-                return false;
-            }
-            goOnWhenEmptied(target);
+        } else if (aheadBytes > MAX_AHEAD_BYTES && target != null && !isAsking) {
+            isAsking = true;
+            target.stat(home, reply -> renewCredit(target, reply));
         }
-        return aheadBytes > MAX_AHEAD_BYTES || openBytes > WINDOW_BYTES;
+        return aheadBytes <= MAX_AHEAD_BYTES && openBytes <= WINDOW_BYTES;
     }
 
-    private void goOnWhenEmptied(QueuePort target) {
-        if (isAsking || aheadBytes <= MAX_AHEAD_BYTES) {
-            return;
-        }
-        isAsking = true;
-        target.stat(home, reply -> {
-            isAsking = false;
-            if (reply instanceof QueueReply.Answered<QueueStat> stat
-                    && stat.value().ready() == 0
-                    && target.figures().unacknowledgedBytes() <= WINDOW_BYTES) {
-                aheadBytes = 0;
-            }
-        });
+    private void renewCredit(QueuePort target, QueueReply<QueueStat> reply) {
+        boolean isEmpty = reply instanceof QueueReply.Answered<QueueStat> stat
+                && stat.value().ready() == 0
+                && target.figures().unacknowledgedBytes() <= WINDOW_BYTES;
+        aheadBytes = isEmpty ? 0 : aheadBytes;
+        home.schedule(
+                () -> {
+                    isAsking = false;
+                    onCredit.run();
+                },
+                isEmpty ? 0 : ASK_AGAIN_MILLIS);
     }
 
     /** A dead letter is safe, or given up. */

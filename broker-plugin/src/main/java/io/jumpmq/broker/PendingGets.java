@@ -1,0 +1,57 @@
+package io.jumpmq.broker;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.Fetched;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.QueueReply;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/** Answers a queue's {@code basic.get} requests in order, each once its message is in memory. On the queue's loop. */
+final class PendingGets {
+    record Get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {}
+
+    private final MessageQueue queue;
+    private final Loop home;
+    private final Deque<Get> waiting = new ArrayDeque<>(0);
+
+    PendingGets(MessageQueue queue, Loop home) {
+        this.queue = queue;
+        this.home = home;
+    }
+
+    void add(Get get) {
+        waiting.add(get);
+    }
+
+    /**
+     * Answers those that can be answered. A request does not wait for memory while the queue has unacknowledged messages: they may be
+     * its own connection's, which cannot acknowledge while it waits.
+     */
+    void answer() {
+        for (Get get = waiting.peek(); get != null; get = waiting.peek()) {
+            if (!queue.awaitsLoad(!get.noAck, home.nowMillis())) {
+                Delivery delivery = queue.get(get.noAck, home.nowMillis());
+                reply(new Fetched(delivery, queue.ready()));
+            } else if (!queue.isLoading() && queue.unacknowledged() > 0) {
+                reply(Fetched.OUT_OF_MEMORY);
+            } else {
+                return;
+            }
+        }
+    }
+
+    /** The queue is moving, and has no messages for them here. */
+    void answerEmpty() {
+        while (!waiting.isEmpty()) {
+            reply(new Fetched(null, queue.ready()));
+        }
+    }
+
+    private void reply(Fetched fetched) {
+        Get get = waiting.remove();
+        home.send(get.from, get.answer, new QueueReply.Answered<>(fetched));
+    }
+}

@@ -1,0 +1,335 @@
+package io.jumpmq.broker.queue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Messages in the order of their positions, each either in memory or paged out to the log. A queue has one sequence for each priority,
+ * and one for dead letters that wait.
+ *
+ * <p>Messages leave at the head only. Publishing and taking cost O(1); a message that returns or is loaded costs O(log n) of those in
+ * memory. At most one load is in flight.
+ */
+final class PagedSequence {
+    /** The most that one load reads, unless a single message is larger. */
+    private static final int MAX_LOAD_BYTES = 1 << 20;
+
+    static final int MAX_LOAD_MESSAGES = 4096;
+
+    /** The ticket of the sequence of dead letters. The ticket of any other is its index in the {@link Backlog}. */
+    static final int DEAD = -1;
+
+    private static final long UNKNOWN = Long.MIN_VALUE;
+
+    /** A load in flight: the range that it covers, and the memory reserved for it. */
+    private record Load(long first, long last, long reservedBytes) {}
+
+    private final int ticket;
+    private final Priorities priorities;
+    private final QueueStorage storage;
+
+    /** Shared by the sequences of one backlog. */
+    private final Sum total;
+
+    /** Published messages, behind all that is paged out. */
+    private final EntryLine published = new EntryLine();
+
+    /** All other messages in memory. */
+    private final PriorityQueue<QueueEntry> inserted =
+            new PriorityQueue<>(1, (left, right) -> Long.compare(left.position(), right.position()));
+
+    private final PagedPositions positions = new PagedPositions();
+    private final Sum pagedOut = new Sum();
+    private int heldCount;
+    private long heldBytes;
+    private long insertedBytes;
+
+    /** The highest position that has left at the head. */
+    private long taken = -1;
+
+    /** Up to here, the log may have messages of these priorities that are not in this sequence. */
+    private long exactUpTo;
+
+    /** When the first paged-out message expires. */
+    private long pagedOutExpiresAtMillis = UNKNOWN;
+
+    private @Nullable Load load;
+    private int lastLoadBytes = MAX_LOAD_BYTES;
+    private boolean awaitsMemory;
+    private boolean stopped;
+
+    /** Messages up to this position may have been delivered before. */
+    long seen = -1;
+
+    /**
+     * @param ticket identifies this sequence's loads
+     * @param priorities selects its messages in the log
+     */
+    PagedSequence(int ticket, Priorities priorities, QueueStorage storage, Sum total) {
+        this.ticket = ticket;
+        this.priorities = priorities;
+        this.storage = storage;
+        this.total = total;
+        this.exactUpTo = ticket == DEAD ? Long.MAX_VALUE : -1;
+    }
+
+    boolean isEmpty() {
+        return heldCount == 0 && pagedOut.count == 0;
+    }
+
+    int pagedOutCount() {
+        return pagedOut.count;
+    }
+
+    // In and out.
+
+    /** Adds a message that was published after all others. */
+    void append(QueueEntry entry) {
+        total.add(1, entry.bodyBytes());
+        published.append(entry);
+        countHeld(1, entry);
+    }
+
+    /** Adds a message that precedes all that were appended and are still here. */
+    void insert(QueueEntry entry) {
+        total.add(1, entry.bodyBytes());
+        hold(entry);
+    }
+
+    private void hold(QueueEntry entry) {
+        inserted.add(entry);
+        insertedBytes += entry.bodyBytes();
+        countHeld(1, entry);
+    }
+
+    private void countHeld(int sign, QueueEntry entry) {
+        heldCount += sign;
+        heldBytes += (long) sign * entry.bodyBytes();
+    }
+
+    /** The first message; null if there is none, or it is paged out. */
+    @Nullable QueueEntry head() {
+        if (heldCount == 0) {
+            return null;
+        }
+        QueueEntry head = inserted.isEmpty() ? published.head() : inserted.element();
+        return head.position() < positions.first() ? head : null;
+    }
+
+    /** Removes the head, which must be in memory. */
+    QueueEntry take() {
+        QueueEntry entry = takeHeld();
+        total.add(-1, -entry.bodyBytes());
+        passed(entry);
+        return entry;
+    }
+
+    /** Notes that a message has left, so that it can return. */
+    void passed(QueueEntry entry) {
+        taken = Math.max(taken, entry.position());
+    }
+
+    private QueueEntry takeHeld() {
+        QueueEntry entry = inserted.poll();
+        if (entry == null) {
+            entry = published.take();
+        } else {
+            insertedBytes -= entry.bodyBytes();
+        }
+        countHeld(-1, entry);
+        return entry;
+    }
+
+    /** Removes all messages; {@code held} receives those that were in memory. The caller deletes the others from the log. */
+    void clear(Consumer<QueueEntry> held) {
+        while (heldCount > 0) {
+            held.accept(take());
+        }
+        dropPagedOut();
+        stopped = false;
+    }
+
+    /** The head's position, or a lower bound of it while it is paged out. */
+    long headPosition() {
+        QueueEntry head = head();
+        return head == null ? positions.first() : head.position();
+    }
+
+    /** Whether the head has been taken before. */
+    boolean hasReturns() {
+        return headPosition() <= taken;
+    }
+
+    /** When the head expires. In the past if only a load can tell; never while no load can start. */
+    long headExpiresAtMillis() {
+        QueueEntry head = head();
+        if (head != null) {
+            return head.expiresAtMillis();
+        }
+        return pagedOut.count == 0 || load != null || awaitsMemory || stopped
+                ? QueueEntry.NEVER
+                : pagedOutExpiresAtMillis;
+    }
+
+    void forEachHeld(Consumer<QueueEntry> visitor) {
+        inserted.forEach(visitor);
+        published.forEach(visitor);
+    }
+
+    /** No paged-out message below this position is delivered for the first time. */
+    long firstUnseenPagedOut() {
+        return Math.max(positions.tailFirst(), seen + 1);
+    }
+
+    // Paging out.
+
+    /** If more than {@code keepBytes} are in memory, pages out the messages that will leave last. */
+    void pageOut(long keepBytes) {
+        if (heldBytes > keepBytes && pagedOut.count > 0) {
+            while (!published.isEmpty()) {
+                QueueEntry entry = published.take();
+                countHeld(-1, entry);
+                pageOut(entry);
+            }
+        }
+        if (heldBytes > keepBytes) {
+            List<QueueEntry> kept = new ArrayList<>();
+            for (long bytes = 0; heldCount > 0; ) {
+                QueueEntry entry = takeHeld();
+                bytes += entry.bodyBytes();
+                if (bytes <= keepBytes / 2) {
+                    kept.add(entry);
+                } else {
+                    pageOut(entry);
+                }
+            }
+            kept.forEach(this::hold);
+        }
+    }
+
+    private void pageOut(QueueEntry entry) {
+        if (entry.position() < positions.first()) {
+            pagedOutExpiresAtMillis = entry.expiresAtMillis();
+        }
+        if (entry.position() <= Math.max(taken, exactUpTo)) {
+            positions.addExactly(entry.position());
+        } else {
+            positions.addToTail(entry.position());
+        }
+        storage.pageOut(entry, pagedOut);
+    }
+
+    /** The log has these messages, between two positions, from before a restart. */
+    void recover(long first, long last, int count, long bytes) {
+        if (ticket == DEAD) {
+            positions.addExactly(first);
+        } else {
+            positions.addToTail(first);
+            positions.addToTail(last);
+        }
+        total.add(count, bytes);
+        storage.recovered(count, bytes, pagedOut);
+    }
+
+    // Loading.
+
+    /** Whether it delivers nothing more, because the next message cannot be read. */
+    boolean isStopped() {
+        return stopped;
+    }
+
+    /** Whether the head is paged out and a load is in flight. */
+    boolean isHeadComing() {
+        return load != null && head() == null && !isEmpty();
+    }
+
+    /** Whether messages are paged out, and little is left in front of them. */
+    boolean isRunningLow() {
+        return pagedOut.count > 0 && load == null && (head() == null || insertedBytes < lastLoadBytes / 2);
+    }
+
+    /** The expected size of the next paged-out body. */
+    long nextBytes() {
+        return pagedOut.bytes / Math.max(1, pagedOut.count);
+    }
+
+    /**
+     * Loads the next messages, unless a load is in flight or no memory can be reserved.
+     *
+     * @param keepBytes how much this sequence may keep in memory
+     * @param outstandingBytes see {@link QueueOutput#reserve}
+     */
+    void load(int maxMessages, long keepBytes, long outstandingBytes) {
+        if (load != null || stopped || pagedOut.count == 0) {
+            return;
+        }
+        long first = positions.first();
+        long last = positions.endOfFirst();
+        int count = (int) Math.min(maxMessages, positions.isFirstExact() ? last - first + 1 : pagedOut.count);
+        int maxBytes = (int) Math.max(1, Math.min(MAX_LOAD_BYTES, keepBytes / 2));
+        long expectedBytes = Math.max(nextBytes(), Math.min(maxBytes, count * nextBytes()));
+        awaitsMemory = !storage.reserve(expectedBytes, outstandingBytes);
+        if (!awaitsMemory) {
+            load = new Load(first, last, expectedBytes);
+            lastLoadBytes = maxBytes;
+            storage.log().load(first, priorities, count, maxBytes, ticket);
+        }
+    }
+
+    /** Memory has been released: a load that was refused may be tried again. */
+    void resume() {
+        awaitsMemory = false;
+    }
+
+    /** Takes the log's answer. It is discarded if the sequence was purged, or earlier messages were paged out meanwhile. */
+    void loaded(LogListener.Loaded loaded) {
+        Load asked = Objects.requireNonNull(load, "no load is in flight");
+        load = null;
+        storage.unreserve(asked.reservedBytes);
+        if (asked.first != positions.first()) {
+            return;
+        }
+        long reached = -1;
+        for (LogListener.Stored stored : loaded.messages()) {
+            reached = Math.max(reached, stored.position());
+            if (belongs(asked, stored.position(), stored.death() != null)) {
+                QueueEntry entry = storage.loaded(stored, priorities.lowest(), pagedOut);
+                entry.acquiredCount = Math.max(entry.acquiredCount, entry.position() <= seen ? 1 : 0);
+                hold(entry);
+            }
+        }
+        for (LogListener.Unreadable unreadable : loaded.unreadable()) {
+            boolean belongs = belongs(asked, unreadable.position(), unreadable.died());
+            if (belongs && loaded.stops()) {
+                stopped = true;
+                reached = Math.max(reached, unreadable.position() - 1);
+                break;
+            }
+            reached = Math.max(reached, unreadable.position());
+            exactUpTo = Math.max(exactUpTo, Math.min(unreadable.position(), asked.last));
+            if (belongs) {
+                total.add(-1, -unreadable.bodyBytes());
+                storage.unreadable(unreadable.bodyBytes(), pagedOut);
+            }
+        }
+        positions.removeUpTo(reached < 0 && !stopped ? asked.last : Math.min(reached, asked.last));
+        pagedOutExpiresAtMillis = UNKNOWN;
+        if (pagedOut.count == 0 || positions.first() == PagedPositions.NONE) {
+            dropPagedOut();
+        }
+    }
+
+    private boolean belongs(Load asked, long position, boolean isDead) {
+        return position <= asked.last && (ticket == DEAD || !isDead);
+    }
+
+    private void dropPagedOut() {
+        total.add(-pagedOut.count, -pagedOut.bytes);
+        storage.dropped(pagedOut);
+        positions.clear();
+    }
+}
