@@ -219,19 +219,18 @@ final class NaiveQueue {
         return ready.size();
     }
 
+    long maxLength() {
+        return rules.maxLength();
+    }
+
     int pendingDeadLetters() {
         return pending.size();
     }
 
     /** The counts and sizes that an operator sees. */
     List<Long> statistics() {
-        return List.of(
-                (long) ready.size(),
-                bytes(ready),
-                (long) unacknowledged.size(),
-                bytes(unacknowledged),
-                (long) pending.size(),
-                (long) consumers.size());
+        return List.of((long) ready.size(), bytes(ready), (long) unacknowledged.size(), bytes(unacknowledged), (long)
+                consumers.size());
     }
 
     /** Order holds among the messages of one rank. */

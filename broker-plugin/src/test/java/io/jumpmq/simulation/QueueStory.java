@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.simulation.NaiveQueue.Consumer;
 import io.jumpmq.simulation.NaiveQueue.DeadLetter;
 import io.jumpmq.simulation.NaiveQueue.Message;
@@ -44,6 +45,11 @@ final class QueueStory extends Story {
     private static final int WORKERS = 3;
     private static final long AMPLE_MEMORY = 1L << 30;
     private static final long DEAD_LETTER_RETRY_MILLIS = 1_000;
+    private static final long CREDIT_RETRY_MILLIS = 100;
+    private static final int LARGE_BODY_BYTES = 120_000;
+
+    /** With less than this unacknowledged, a queue never waits for memory. */
+    private static final long SAFE_UNACKNOWLEDGED_BYTES = 768 << 10;
 
     private record Received(
             int channel, Method method, @Nullable Content content) {}
@@ -62,7 +68,7 @@ final class QueueStory extends Story {
 
     private final QueueRules rules = QueueRules.draw(random);
     private final NaiveQueue model = new NaiveQueue(rules, this::expectDelivery);
-    private final int maxBodyBytes = oneOf(random, 300, 5_000, 5_000, 40_000);
+    private final int maxBodyBytes = oneOf(random, 300, 300, 5_000, 5_000, 40_000, LARGE_BODY_BYTES);
     private final boolean setsExpiration = random.nextBoolean();
     private final List<Worker> workers = new ArrayList<>();
 
@@ -79,6 +85,7 @@ final class QueueStory extends Story {
     private SimulatedDisk messageDisk = new SimulatedDisk();
     private long memoryBytes = drawMemory();
     private boolean hasDeadLetterRoute = true;
+    private boolean deadLettersHaveWaited;
     private int lastId;
     private SimulatedNode node;
     private SimulatedClient client;
@@ -161,6 +168,9 @@ final class QueueStory extends Story {
                 null,
                 null,
                 null);
+        if (rules.atLeastOnce()) {
+            releaseDeadLetters(); // They count towards the length limit.
+        }
         String name = account.publish(QUEUE);
         client.publish(CONTROL, "", QUEUE, properties, body(message));
         rest();
@@ -173,7 +183,16 @@ final class QueueStory extends Story {
 
     private void get(Worker worker, boolean noAck) {
         trace("get on channel " + worker.channel + (noAck ? ", no-ack" : ""));
+        boolean mayLackMemory = mayLackMemory();
         Received reply = call(worker.channel, new Method.BasicGet(QUEUE, noAck));
+        if (reply.method instanceof Method.ChannelClose close) {
+            assertThat(close.replyCode()).isEqualTo(406);
+            assertThat(!noAck && mayLackMemory).as("may fail: %s", close).isTrue();
+            counts.add("gets without memory");
+            send(worker.channel, new Method.ChannelCloseOk());
+            closed(worker);
+            return;
+        }
         Optional<Message> expected = model.get(noAck);
         assertThat(reply.method)
                 .isInstanceOf(expected.isEmpty() ? Method.BasicGetEmpty.class : Method.BasicGetOk.class);
@@ -238,6 +257,10 @@ final class QueueStory extends Story {
     private void reopen(Worker worker) {
         trace("close channel " + worker.channel);
         call(worker.channel, new Method.ChannelClose(200, "", 0, 0));
+        closed(worker);
+    }
+
+    private void closed(Worker worker) {
         model.closeChannel(worker.consumer, List.copyOf(worker.held.values()));
         worker.consumer = null;
         worker.held.clear();
@@ -245,6 +268,7 @@ final class QueueStory extends Story {
     }
 
     private void purge() {
+        releaseDeadLetters();
         trace("purge");
         assertThat(call(CONTROL, new Method.QueuePurge(QUEUE, false)).method)
                 .isEqualTo(new Method.QueuePurgeOk(model.purge()));
@@ -289,6 +313,7 @@ final class QueueStory extends Story {
     }
 
     private void toggleDeadLetterRoute() {
+        releaseDeadLetters();
         hasDeadLetterRoute = !hasDeadLetterRoute;
         trace((hasDeadLetterRoute ? "bind" : "unbind") + " the dead-letter queue");
         counts.add("retried dead letters", model.pendingDeadLetters());
@@ -308,10 +333,17 @@ final class QueueStory extends Story {
     /** The crash is that of an idle process; {@code BrokerStory} covers power loss at any step. */
     private void restart(boolean crash) throws IOException {
         awaitConfirms();
+        if (!crash) {
+            workers.forEach(this::reopen);
+        }
+        if (crash || rules.quorum()) {
+            releaseDeadLetters(); // A crash may undo a death, and a quorum queue keeps transient messages that its
+            // target would not.
+        }
+        counts.add("dead letters that wait across a restart", waitingDeadLetters());
         if (crash) {
             node.kill();
         } else {
-            workers.forEach(this::reopen);
             client.hangUp();
             node.stop();
         }
@@ -329,7 +361,7 @@ final class QueueStory extends Story {
         node = new SimulatedNode(
                 simulation,
                 new SimulatedStore(simulation, catalogDisk, messageDisk),
-                SimulatedStore.shape(memoryBytes));
+                new SimulatedNode.Shape(3, memoryBytes, maxBodyBytes == LARGE_BODY_BYTES ? 512 << 10 : 16 << 20));
         client = new SimulatedClient(
                 node, 1, node.loops().get(random.nextInt(node.loops().size())), this::received);
         account = ledger.openAccount();
@@ -384,11 +416,26 @@ final class QueueStory extends Story {
         }
         node.settle();
         client.listen();
+        if (mayLackMemory()) { // Releasing memory must wake the queue.
+            node.broker().memory().limit(AMPLE_MEMORY);
+            node.settle();
+            node.broker().memory().limit(memoryBytes);
+            node.settle();
+            client.listen();
+        }
         assertThat(node.failures()).isEmpty();
     }
 
+    private boolean mayLackMemory() {
+        return maxBodyBytes == LARGE_BODY_BYTES
+                && node.vhost().queue(QUEUE) != null
+                && figures().unacknowledgedBytes() > SAFE_UNACKNOWLEDGED_BYTES;
+    }
+
     private void received(int channel, Method method, @Nullable Content content) {
-        assertThat(method).isNotInstanceOf(Method.ChannelClose.class);
+        if (method instanceof Method.ChannelClose close) {
+            assertThat(close.replyText()).as("why the broker closed a channel").containsIgnoringCase("memory");
+        }
         if (method instanceof Method.BasicAck ack) {
             account.settle(ack);
         } else if (method instanceof Method.BasicNack nack) {
@@ -403,21 +450,50 @@ final class QueueStory extends Story {
     // The comparison.
 
     private void compare() {
+        if (waitingDeadLetters() > 0) {
+            counts.add("steps with waiting dead letters");
+            deadLettersHaveWaited = true;
+            assertThat(rules.dropsHead() ? figures().ready() : 0L)
+                    .as("the length while dead letters wait")
+                    .isLessThanOrEqualTo(model.maxLength());
+            if (figures().readyBytes() != model.statistics().get(1)) {
+                releaseDeadLetters(); // Paged-out messages do not expire until then.
+            }
+        }
         assertThat(deliveries.stream().map(QueueStory::name))
                 .as("deliveries that the model did not make")
                 .isEmpty();
-        var queue = node.vhost().requireQueue(QUEUE).port().figures();
+        QueueFigures queue = figures();
         assertThat(List.of(
                         (long) queue.ready(),
                         queue.readyBytes(),
                         (long) queue.unacknowledged(),
                         queue.unacknowledgedBytes(),
-                        (long) queue.dead(),
                         (long) queue.consumers()))
-                .as("ready, their bytes, unacknowledged, their bytes, pending dead letters, consumers")
+                .as("ready, their bytes, unacknowledged, their bytes, consumers")
                 .isEqualTo(model.statistics());
+        assertThat(queue.dead()).as("dead letters in the queue").isGreaterThanOrEqualTo(model.pendingDeadLetters());
         if (queue.pagedOut() > 0) {
             counts.add(rules.maxPriority() > 0 ? "steps with paged priorities" : "steps with paged messages");
+        }
+    }
+
+    private QueueFigures figures() {
+        return node.vhost().requireQueue(QUEUE).port().figures();
+    }
+
+    /** Dead letters that have a route, but no credit during an alarm. The model has already delivered them. */
+    private int waitingDeadLetters() {
+        return figures().dead() - model.pendingDeadLetters();
+    }
+
+    private void releaseDeadLetters() {
+        if (waitingDeadLetters() > 0) {
+            deadLettersHaveWaited = true;
+            withAmpleMemory(() -> advance(CREDIT_RETRY_MILLIS));
+            assertThat(waitingDeadLetters())
+                    .as("dead letters that wait without an alarm")
+                    .isZero();
         }
     }
 
@@ -460,6 +536,7 @@ final class QueueStory extends Story {
 
     /** Consumes the dead-letter queue. */
     private void compareDeadLetters() {
+        releaseDeadLetters();
         trace("consume the dead letters");
         send(CONTROL, new Method.BasicConsume(DEAD_LETTERS, DEAD_LETTERS, false, true, false, true, FieldTable.EMPTY));
         List<Received> found = List.copyOf(replies);
@@ -477,8 +554,10 @@ final class QueueStory extends Story {
             int index = names.indexOf(name(letter));
             expectBody(letter.message(), found.get(index));
             counts.add(letter.reason());
-            // Retries may overtake each other, and the messages of a closed channel return in no given order.
-            if (!rules.atLeastOnce() && !letter.reason().equals("delivery_limit")) {
+            // Waiting and retries change the order, and the messages of a closed channel return in no given order.
+            if (!deadLettersHaveWaited
+                    && !rules.atLeastOnce()
+                    && !letter.reason().equals("delivery_limit")) {
                 Integer last = lastOfKind.put(letter.reason() + model.rank(letter.message()), index);
                 assertThat(index)
                         .as("the place of %s in %s", name(letter), names)
