@@ -82,7 +82,7 @@ class StoreCommandsTest {
                 .contains(
                         "decided\tQueueDeclared[vhost=/, name=kept",
                         "message\tqueue 'kept' in vhost '/' position 99 body 10",
-                        "stopped\tclean shutdown")
+                        "stopped\tin order")
                 .contains("password=(password hash)");
         assertThat(store("check", folder.toString(), "--format", "json").out()).contains("\"good\" : true");
     }

@@ -89,20 +89,12 @@ public final class CatalogJournal {
 
     /** The generation in a file's name; 0 when it is not one of the catalog's. */
     public static long number(String name) {
-        return Math.max(generation(name, SNAPSHOT), generation(name, JOURNAL));
+        return Math.max(snapshotNumber(name), Segment.number(name, JOURNAL));
     }
 
     /** The generation in a snapshot's name; 0 when it is not a snapshot. */
     static long snapshotNumber(String name) {
-        return generation(name, SNAPSHOT);
-    }
-
-    private static long generation(String name, String suffix) {
-        try {
-            return name.endsWith(suffix) ? Long.parseLong(name.substring(0, name.length() - suffix.length())) : 0;
-        } catch (NumberFormatException e) {
-            return 0;
-        }
+        return Math.max(0, Segment.number(name, SNAPSHOT));
     }
 
     static String snapshotName(long generation) {

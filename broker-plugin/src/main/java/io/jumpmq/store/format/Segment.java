@@ -45,8 +45,12 @@ public final class Segment {
 
     /** The number in a file's name; -1 when it is not a segment's. */
     public static long number(String name) {
+        return number(name, SUFFIX);
+    }
+
+    public static long number(String name, String suffix) {
         try {
-            return name.endsWith(SUFFIX) ? Long.parseLong(name.substring(0, name.length() - SUFFIX.length())) : -1;
+            return name.endsWith(suffix) ? Long.parseLong(name.substring(0, name.length() - suffix.length())) : -1;
         } catch (NumberFormatException e) {
             return -1;
         }

@@ -97,7 +97,7 @@ public final class DiskRaftStore implements RaftStore {
         this.snapshotIndex = found.snapshotIndex;
         found.entries.forEach((index, bytes) ->
                 entries.put(index, serializer.logEntrySerializer().deserialize(bytes)));
-        log = RaftLogFile.create(disk, found.generation + 1, 2 * reserve);
+        log = new RaftLogFile(disk, found.generation + 1, 2 * reserve);
         begin(snapshot);
         spare = createSpare();
     }
@@ -201,7 +201,7 @@ public final class DiskRaftStore implements RaftStore {
 
     /** With room for as much as there is now; it grows with the log. */
     private RaftLogFile createSpare() throws IOException {
-        return RaftLogFile.create(disk, log.number + 1, log.end() + 2 * reserve);
+        return new RaftLogFile(disk, log.number + 1, log.end() + 2 * reserve);
     }
 
     private void makeSpare() throws IOException {

@@ -20,20 +20,12 @@ final class RaftLogFile implements AutoCloseable {
     private long end = Segment.HEAD_BYTES;
     private long allocated;
 
-    private RaftLogFile(Disk disk, long number, Disk.File file, long allocated) {
+    /** Creates an empty file of this size; {@link NotWrittenException} when the disk is full. */
+    RaftLogFile(Disk disk, long number, long size) throws IOException {
         this.disk = disk;
         this.number = number;
-        this.file = file;
-        this.allocated = allocated;
-    }
-
-    /**
-     * Makes an empty one.
-     *
-     * @throws NotWrittenException when the disk has no room for it
-     */
-    static RaftLogFile create(Disk disk, long number, long size) throws IOException {
-        return new RaftLogFile(disk, number, disk.create(Segment.name(number), size, Segment.head(number)), size);
+        this.file = disk.create(Segment.name(number), size, Segment.head(number));
+        this.allocated = size;
     }
 
     /** Where the next record goes. */

@@ -73,7 +73,7 @@ public final class RecordFormatter {
                 queue.apply(in.getLong(at + 1)) + " position " + in.getLong(at + 9) + " " + told(in.getInt(at + 17));
             case Records.SEEN -> queue.apply(in.getLong(at + 1)) + " up to position " + in.getLong(at + 9);
             case Records.FLUSHED -> "up to offset " + in.getLong(at + 9);
-            case Records.STOPPED -> "clean shutdown";
+            case Records.STOPPED -> "in order";
             case Records.CHANGE -> {
                 Change change = ChangeCodec.decode(in.slice(at + 1, length - 1));
                 yield change == null ? "" : change.toString();
@@ -84,7 +84,7 @@ public final class RecordFormatter {
                         ? ""
                         : changes.stream().map(Change::toString).collect(Collectors.joining("; "));
             }
-            case Records.RETRACTED -> "the previous decision";
+            case Records.RETRACTED -> "the decision before";
             case Records.DAMAGED ->
                 queue.apply(in.getLong(at + 2)) + " position " + in.getLong(at + 10) + " found in "
                         + Segment.name(in.getLong(at + 18)) + " at " + in.getLong(at + 26);
@@ -103,6 +103,8 @@ public final class RecordFormatter {
 
     private static String told(int fate) {
         DeathReason reason = DeliveryState.reason(fate);
-        return reason == null ? "delivery count " + DeliveryState.count(fate) : "to be dead-lettered: " + reason.text();
+        return reason == null
+                ? "for the " + DeliveryState.count(fate) + ". time"
+                : "to be dead-lettered: " + reason.text();
     }
 }

@@ -274,7 +274,7 @@ public final class StoreInspection implements AutoCloseable {
                     scan.offset(),
                     scan.size(),
                     RecordFormatter.type(in, scan.payloadAt()),
-                    what.isEmpty() ? "invalid" : what);
+                    what.isEmpty() ? "makes no sense" : what);
         }
 
         /** Of a segment that is gone its summary may be there, and name what it held. */
