@@ -102,7 +102,7 @@ class FullDiskTest {
         }
         assertThat(refused).as("refused after %d queues", declared.size()).isNotNull();
         assertThat(refused.reply()).isEqualTo(ReplyCode.RESOURCE_ERROR);
-        assertThat(refused).hasMessageContaining("disk is full").hasMessageContaining("can be deleted");
+        assertThat(refused).hasMessageContaining("disk is full").hasMessageContaining("deletions are still allowed");
         assertThat(declared).hasSizeGreaterThan(20);
         node.advance(2_000);
         assertThat(node.broker().congestion()).as("publishers wait").isEqualTo(Congestion.DISK);
