@@ -58,6 +58,7 @@
     <jackson.version>2.23.1</jackson.version>
     <jcstress.version>0.16</jcstress.version>
     <jctools.version>4.0.7</jctools.version>
+    <jib.version>0.28.1</jib.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.0</jspecify.version>
     <junit.version>6.1.3</junit.version>
@@ -76,21 +77,27 @@
     <undertow.version>2.4.4.Final</undertow.version>
     <xnio.version>3.8.17.Final</xnio.version>
 
+    <assembly-plugin.version>3.7.1</assembly-plugin.version>
     <build-helper-plugin.version>3.6.2</build-helper-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <compiler-plugin.version>3.14.1</compiler-plugin.version>
+    <dependency-plugin.version>3.8.1</dependency-plugin.version>
     <exec-plugin.version>3.6.2</exec-plugin.version>
     <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
     <failsafe-plugin.version>3.5.4</failsafe-plugin.version>
     <install-plugin.version>3.1.4</install-plugin.version>
     <japicmp-plugin.version>0.27.0</japicmp-plugin.version>
     <jar-plugin.version>3.4.2</jar-plugin.version>
+    <javadoc-plugin.version>3.11.2</javadoc-plugin.version>
+    <jdeb-plugin.version>1.15</jdeb-plugin.version>
+    <license-plugin.version>2.5.0</license-plugin.version>
     <pitest-junit5-plugin.version>1.2.3</pitest-junit5-plugin.version>
     <pitest-plugin.version>1.30.0</pitest-plugin.version>
     <resources-plugin.version>3.3.1</resources-plugin.version>
     <perf-test.version>2.22.1</perf-test.version>
     <spring-amqp.version>4.1.2</spring-amqp.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
+    <source-plugin.version>3.3.1</source-plugin.version>
     <spotless-plugin.version>3.11.0</spotless-plugin.version>
     <surefire-plugin.version>3.5.4</surefire-plugin.version>
   </properties>
@@ -322,6 +329,38 @@
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
           <version>${jar-plugin.version}</version>
+        </plugin>
+        <plugin>
+          <artifactId>maven-source-plugin</artifactId>
+          <version>${source-plugin.version}</version>
+          <executions>
+            <execution>
+              <goals>
+                <goal>jar-no-fork</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>${javadoc-plugin.version}</version>
+          <configuration>
+            <doclint>none</doclint>
+            <quiet>true</quiet>
+            <notimestamp>true</notimestamp>
+            <detectOfflineLinks>false</detectOfflineLinks>
+            <additionalJOptions>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+              <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+            </additionalJOptions>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>jar</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>

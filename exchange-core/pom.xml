@@ -48,6 +48,25 @@
 
   <profiles>
     <profile>
+      <!-- The sources and Javadoc jars of a release build, "mvn package -DskipTests". Test runs do not wait for them. -->
+      <id>sources</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- Mutation tests: mvn -Ppit -pl exchange-core test-compile org.pitest:pitest-maven:mutationCoverage -->
       <id>pit</id>
       <build>

@@ -23,6 +23,7 @@ class LauncherOptionsTest {
     @BeforeEach
     void install() throws Exception {
         Files.copy(Path.of("..", "jumpmq"), folder.resolve("jumpmq"), StandardCopyOption.COPY_ATTRIBUTES);
+        Files.createFile(folder.resolve("jumpmq.jar"));
         Path java = Files.createDirectory(folder.resolve("bin")).resolve("java");
         Files.writeString(java, "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
         assertThat(java.toFile().setExecutable(true)).isTrue();
