@@ -21,13 +21,17 @@ public record Cors(Set<String> origins, int maxAgeSeconds) {
     public static final Cors NONE = new Cors(Set.of(), 0);
 
     private static final String ANY = "*";
-    private static final HttpString ALLOW_ORIGIN = new HttpString("Access-Control-Allow-Origin");
-    private static final HttpString ALLOW_CREDENTIALS = new HttpString("Access-Control-Allow-Credentials");
-    private static final HttpString ALLOW_METHODS = new HttpString("Access-Control-Allow-Methods");
-    private static final HttpString ALLOW_HEADERS = new HttpString("Access-Control-Allow-Headers");
-    private static final HttpString MAX_AGE = new HttpString("Access-Control-Max-Age");
-    private static final HttpString REQUEST_METHOD = new HttpString("Access-Control-Request-Method");
-    private static final HttpString REQUEST_HEADERS = new HttpString("Access-Control-Request-Headers");
+
+    /** In a class of their own, so that a broker without HTTP listeners runs without Undertow. */
+    private static final class Names {
+        static final HttpString ALLOW_ORIGIN = new HttpString("Access-Control-Allow-Origin");
+        static final HttpString ALLOW_CREDENTIALS = new HttpString("Access-Control-Allow-Credentials");
+        static final HttpString ALLOW_METHODS = new HttpString("Access-Control-Allow-Methods");
+        static final HttpString ALLOW_HEADERS = new HttpString("Access-Control-Allow-Headers");
+        static final HttpString MAX_AGE = new HttpString("Access-Control-Max-Age");
+        static final HttpString REQUEST_METHOD = new HttpString("Access-Control-Request-Method");
+        static final HttpString REQUEST_HEADERS = new HttpString("Access-Control-Request-Headers");
+    }
 
     public Cors {
         origins = Set.copyOf(origins);
@@ -51,17 +55,17 @@ public record Cors(Set<String> origins, int maxAgeSeconds) {
         if (origin == null || !(trusted || origins.contains(ANY))) {
             return false;
         }
-        told.put(ALLOW_ORIGIN, trusted ? origin : ANY);
+        told.put(Names.ALLOW_ORIGIN, trusted ? origin : ANY);
         if (trusted) {
-            told.put(ALLOW_CREDENTIALS, "true");
+            told.put(Names.ALLOW_CREDENTIALS, "true");
         }
-        if (!exchange.getRequestMethod().equals(Methods.OPTIONS) || !asked.contains(REQUEST_METHOD)) {
+        if (!exchange.getRequestMethod().equals(Methods.OPTIONS) || !asked.contains(Names.REQUEST_METHOD)) {
             return false;
         }
-        told.put(ALLOW_METHODS, trusted ? "HEAD, GET, PUT, POST, DELETE, OPTIONS" : "HEAD, GET, OPTIONS");
-        told.put(MAX_AGE, maxAgeSeconds);
-        if (asked.contains(REQUEST_HEADERS)) {
-            told.put(ALLOW_HEADERS, asked.getFirst(REQUEST_HEADERS));
+        told.put(Names.ALLOW_METHODS, trusted ? "HEAD, GET, PUT, POST, DELETE, OPTIONS" : "HEAD, GET, OPTIONS");
+        told.put(Names.MAX_AGE, maxAgeSeconds);
+        if (asked.contains(Names.REQUEST_HEADERS)) {
+            told.put(Names.ALLOW_HEADERS, asked.getFirst(Names.REQUEST_HEADERS));
         }
         return true;
     }

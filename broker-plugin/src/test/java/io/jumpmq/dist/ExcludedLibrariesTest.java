@@ -1,0 +1,60 @@
+package io.jumpmq.dist;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.app.JumpMq;
+import java.io.File;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The exclusions that docs/install.md offers to programs that embed a broker without HTTP listeners. */
+class ExcludedLibrariesTest {
+    /** The three documented groups, and the libraries that only Undertow brings. */
+    private static final Pattern EXCLUDED =
+            Pattern.compile(".*/(io/(undertow|micrometer|prometheus|smallrye)|org/(jboss|wildfly))/.*\\.jar");
+
+    static final class Application {
+        private Application() {}
+
+        @SuppressWarnings("SystemOut")
+        public static void main(String[] arguments) throws Exception {
+            try (JumpMq broker = JumpMq.builder()
+                            .host("127.0.0.1")
+                            .port(0)
+                            .dataDirectory(Path.of(arguments[0]))
+                            .start();
+                    Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+                socket.getOutputStream().write(new byte[] {'A', 'M', 'Q', 'P', 0, 0, 9, 1});
+                System.out.println("frame type " + socket.getInputStream().read());
+            }
+        }
+    }
+
+    @Test
+    void aBrokerServesAmqpWithoutTheHttpLibraries(@TempDir Path data) throws Exception {
+        String[] all = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))
+                .split(File.pathSeparator);
+        List<String> kept =
+                Arrays.stream(all).filter(EXCLUDED.asMatchPredicate().negate()).toList();
+        assertThat(kept).hasSizeLessThan(all.length).noneMatch(entry -> entry.contains("undertow"));
+        Process application = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        String.join(File.pathSeparator, kept),
+                        Application.class.getName(),
+                        data.toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(application.getInputStream().readAllBytes(), UTF_8);
+        assertThat(application.waitFor()).as(output).isZero();
+        assertThat(output).contains("frame type 1");
+    }
+}
