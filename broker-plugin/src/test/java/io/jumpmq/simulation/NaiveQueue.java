@@ -52,6 +52,14 @@ final class NaiveQueue {
 
     record DeadLetter(Message message, String reason) {}
 
+    /**
+     * A quorum queue is over its length limit while one of its two heads has expired. The rules do not say which goes first, and the
+     * broker starts with the head that it has in memory.
+     */
+    static final class UnspecifiedException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
     /** Told of each delivery to a consumer. */
     interface Deliveries {
         /** Returns the candidate that received the message. */
@@ -243,6 +251,11 @@ final class NaiveQueue {
     /** Drops what exceeds a limit or has expired, and delivers all that consumers can take. */
     private void proceed() {
         while (rules.dropsHead() && exceedsLimit(ready)) {
+            if (rules.quorum()
+                    && expiredHead().isPresent()
+                    && ready.stream().map(this::rank).distinct().count() > 1) {
+                throw new UnspecifiedException();
+            }
             die(take(), "maxlen");
         }
         expire();

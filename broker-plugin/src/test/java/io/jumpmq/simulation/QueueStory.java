@@ -102,11 +102,15 @@ final class QueueStory extends Story {
         call(CONTROL, new Method.QueueDeclare(QUEUE, false, true, false, false, false, rules.arguments()));
         call(CONTROL, new Method.QueueDeclare(DEAD_LETTERS, false, true, false, false, false, FieldTable.EMPTY));
         bindDeadLetters();
-        for (int left = 100 + random.nextInt(150); left > 0; left--) {
-            operate();
-            compare();
+        try {
+            for (int left = 100 + random.nextInt(150); left > 0; left--) {
+                operate();
+                compare();
+            }
+            drain();
+        } catch (NaiveQueue.UnspecifiedException e) {
+            counts.add("stories that ended early");
         }
-        drain();
     }
 
     @Override
@@ -117,7 +121,8 @@ final class QueueStory extends Story {
     private void operate() throws IOException {
         Worker worker = workers.get(random.nextInt(WORKERS));
         switch (random.nextInt(40)) {
-            case 0, 1, 2, 3, 4, 5, 6, 7 -> publish();
+            case 0, 1, 2, 3, 4, 5, 6 -> publish();
+            case 7 -> rejectManyDuringAlarm(worker);
             case 8, 9, 10 -> repeat(40, this::publish);
             case 11, 12, 13 -> get(worker, random.nextInt(4) == 0);
             case 14, 15 -> repeat(20, () -> get(worker, false));
@@ -230,6 +235,23 @@ final class QueueStory extends Story {
                 send(worker.channel, new Method.BasicAck(tag, multiple));
                 model.acknowledge(messages);
             }
+        }
+    }
+
+    /** With large messages, this uses up the credit for dead letters. */
+    private void rejectManyDuringAlarm(Worker worker) throws IOException {
+        limitMemory(0);
+        repeat(30, () -> get(worker, false));
+        if (!worker.held.isEmpty()) {
+            List<Message> messages = List.copyOf(worker.held.values());
+            trace("reject " + messages);
+            send(worker.channel, new Method.BasicNack(worker.held.lastKey(), true, false));
+            worker.held.clear();
+            model.reject(messages);
+            compare();
+        }
+        if (waitingDeadLetters() > 0 && random.nextBoolean()) {
+            restart(false);
         }
     }
 

@@ -22,7 +22,12 @@ class QueueStoryTest {
             "delivery_limit",
             "retried dead letters",
             "recovered messages",
-            "steps with paged messages");
+            "steps with paged messages",
+            "steps with paged priorities");
+
+    /** Only a run of 100 seeds or more is sure to reach these. */
+    private static final List<String> RARE_EVENTS = List.of(
+            "steps with waiting dead letters", "dead letters that wait across a restart", "gets without memory");
 
     @Test
     void aQueueWithAnyMixOfFeaturesBehavesLikeTheModel() {
@@ -36,9 +41,14 @@ class QueueStoryTest {
     }
 
     private static void run(Seeds seeds) {
-        seeds.run(
-                QueueStory::new,
-                counts ->
-                        assertThat(REQUIRED_EVENTS).as("events in %s", counts).allMatch(event -> counts.of(event) > 0));
+        seeds.run(QueueStory::new, counts -> {
+            assertThat(REQUIRED_EVENTS).as("events in %s", counts).allMatch(event -> counts.of(event) > 0);
+            if (seeds.count() >= 100) {
+                assertThat(RARE_EVENTS).as("events in %s", counts).allMatch(event -> counts.of(event) > 0);
+            }
+            assertThat(counts.of("stories that ended early"))
+                    .as("early ends in %s", counts)
+                    .isLessThan(seeds.count() / 4 + 1);
+        });
     }
 }
