@@ -145,7 +145,7 @@ final class QueueDocuments {
         Documents.policies(map, queue.policy());
         map.put("memory", figures.heldBytes() + (long) held(figures) * Message.OVERHEAD_BYTES);
         map.put("message_bytes", figures.readyBytes() + figures.unacknowledgedBytes() + figures.deadBytes());
-        if (queue.settings().quorum()) {
+        if (queue.settings().quorum() || figures.dead() > 0) {
             map.put("messages_dlx", figures.dead());
             map.put("message_bytes_dlx", figures.deadBytes());
         }
