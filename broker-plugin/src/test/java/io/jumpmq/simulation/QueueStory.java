@@ -472,6 +472,13 @@ final class QueueStory extends Story {
     // The comparison.
 
     private void compare() {
+        if (waitingDeadLetters() < 0
+                && !hasDeadLetterRoute) { // Paged-out messages do not expire behind stuck dead letters.
+            assertThat(figures().ready() + waitingDeadLetters())
+                    .as("ready, without the expired")
+                    .isEqualTo(model.ready());
+            toggleDeadLetterRoute();
+        }
         if (waitingDeadLetters() > 0) {
             counts.add("steps with waiting dead letters");
             deadLettersHaveWaited = true;
