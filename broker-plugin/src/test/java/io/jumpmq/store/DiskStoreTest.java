@@ -510,13 +510,13 @@ class DiskStoreTest {
                 new Subject(disk, new StoreSettings(SEGMENT, Duration.ZERO, 0, 1 << 20, StoreSettings.OnDamage.STOP));
         assertThat(subject.take(5)).containsExactly("0", "1", "2", "3", "4");
         await().untilAsserted(
-                        () -> assertThat(subject.ask(MessageQueue::isStopped)).isTrue());
+                        () -> assertThat(subject.ask(MessageQueue::figures).stopped()).isTrue());
         assertThat(subject.<Boolean>ask(core -> core.awaitsLoad(loop.nowMillis())))
                 .as("who fetches is answered, with nothing")
                 .isFalse();
         assertThat(subject.ask(MessageQueue::ready)).isEqualTo(95);
         subject.ask(MessageQueue::purge);
-        assertThat(subject.ask(MessageQueue::isStopped)).isFalse();
+        assertThat(subject.ask(MessageQueue::figures).stopped()).isFalse();
         subject.publish(100, 1, 100);
         assertThat(subject.take(1)).containsExactly("100");
         subject.store.close(Map.of());

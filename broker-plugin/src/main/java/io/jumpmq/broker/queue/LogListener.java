@@ -71,28 +71,9 @@ public interface LogListener {
             this(first, last, seen, dead, count == 0 ? List.of() : List.of(new Group(0, count, bytes)));
         }
 
+        /** How many messages are ready. */
         public int count() {
-            return count(Priorities.ALL);
-        }
-
-        public long bytes() {
-            return bytes(Priorities.ALL);
-        }
-
-        /** How many ready messages have one of these priorities. */
-        public int count(Priorities priorities) {
-            return ready.stream()
-                    .filter(group -> priorities.contains(group.priority))
-                    .mapToInt(Group::count)
-                    .sum();
-        }
-
-        /** The size of their bodies. */
-        public long bytes(Priorities priorities) {
-            return ready.stream()
-                    .filter(group -> priorities.contains(group.priority))
-                    .mapToLong(Group::bytes)
-                    .sum();
+            return ready.stream().mapToInt(Group::count).sum();
         }
     }
 }

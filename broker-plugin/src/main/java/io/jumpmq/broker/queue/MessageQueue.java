@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * rabbit_priority_queue), seen from outside. On purpose otherwise: a message that has expired is never delivered, even if
  * no timer told the queue; a single active consumer's successor starts without a further event; and a quorum queue, too,
  * puts a requeued message back to its place. A quorum queue has the priorities of RabbitMQ 4.2: see {@link Backlog} for those of
- * messages, {@link Consumers} for those of consumers.
+ * messages, {@link SingleActiveDispatcher} for those of consumers.
  *
  * <p>Times are milliseconds since the epoch.
  */
@@ -50,7 +50,7 @@ public final class MessageQueue {
 
     private final UnackedMessages unacked = new UnackedMessages();
 
-    /** Whether what counted as memory already can be paged out now: messages came back, or died and are kept. */
+    /** Whether messages have been requeued, or wait as dead letters, since {@link #takeMayPageOut}. */
     private boolean mayPageOut;
 
     private final Consumers consumers;
@@ -567,16 +567,6 @@ public final class MessageQueue {
         return deadLetters.count();
     }
 
-    /** Size of their bodies. */
-    public long deadBytes() {
-        return deadLetters.bytes();
-    }
-
-    /** Size of what they have beside their bodies; what several share counts for each. */
-    public long heldHeaderBytes() {
-        return storage.headerBytes();
-    }
-
     /** All memory that the queue's messages take, with their places in the log's index and reservations for loads. */
     public long footprint() {
         return (long) heldMessages() * Message.OVERHEAD_BYTES
@@ -597,11 +587,11 @@ public final class MessageQueue {
                 unacknowledgedBytes(),
                 storage.pagedOut(),
                 dead(),
-                deadBytes(),
+                deadLetters.bytes(),
                 heldBytes(),
                 persistent(),
                 persistentBytes(),
-                isStopped(),
+                ready.isStopped(),
                 consumers(),
                 active == null ? null : active.tag(),
                 counters);
@@ -644,11 +634,6 @@ public final class MessageQueue {
     /** How many consumers there are, served or not. */
     public int consumers() {
         return consumers.count();
-    }
-
-    /** Whether it delivers nothing, for the next message cannot be read. */
-    public boolean isStopped() {
-        return ready.isStopped();
     }
 
     /** The consumers in the order in which they came. */

@@ -157,7 +157,7 @@ class AtLeastOnceTest {
         paging.queue = after.queue;
         after.queue.recover(new LogListener.Recovered(0, 99, 0, 0, -1, dead));
         assertThat(after.queue.dead()).isEqualTo(100);
-        assertThat(after.queue.deadBytes()).isEqualTo(290);
+        assertThat(after.queue.figures().deadBytes()).isEqualTo(290);
         after.publish("refused");
         assertThat(after.queue.counters().refused()).isEqualTo(1);
         paging.answerAll();
@@ -192,7 +192,7 @@ class AtLeastOnceTest {
         paging.answerAll();
         assertThat(paging.kept).isEmpty();
         assertThat(queue.queue.persistent()).isZero();
-        assertThat(queue.queue.heldHeaderBytes()).isZero();
+        assertThat(queue.queue.footprint()).isZero();
         assertThat(queue.output.deadLetters).hasSize(DeadLettering.MAX_IN_FLIGHT);
     }
 
@@ -219,10 +219,10 @@ class AtLeastOnceTest {
                         .toList());
         assertThat(paging.kept).isEmpty();
         assertThat(queue.queue.dead()).isZero();
-        assertThat(queue.queue.deadBytes()).isZero();
+        assertThat(queue.queue.figures().deadBytes()).isZero();
         assertThat(queue.queue.persistent()).isZero();
         assertThat(queue.queue.heldBytes()).isZero();
-        assertThat(queue.queue.heldHeaderBytes()).isZero();
+        assertThat(queue.queue.footprint()).isZero();
     }
 
     @Test
