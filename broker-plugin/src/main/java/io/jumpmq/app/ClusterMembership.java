@@ -1,7 +1,7 @@
 package io.jumpmq.app;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.QueuePlacement;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;

@@ -1,9 +1,9 @@
 package io.jumpmq.app;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.MessageStore;
-import io.jumpmq.broker.QueuePlacement;
-import io.jumpmq.broker.RecoveryException;
+import io.jumpmq.broker.runtime.MessageStore;
+import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.broker.catalog.RecoveryException;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ExchangeRecord;

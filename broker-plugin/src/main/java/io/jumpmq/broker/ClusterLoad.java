@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.node.NodeId;

@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.runtime.Publisher;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;

@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;

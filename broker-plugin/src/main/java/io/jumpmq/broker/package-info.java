@@ -1,6 +1,6 @@
 /**
- * The broker at work: queues on their loops, catalog changes on the catalog's loop, and the way of a message between
- * them. Sessions talk to {@link io.jumpmq.broker.Broker} and to the queues it hands out.
+ * One node's broker, assembled by {@link io.jumpmq.broker.Broker}, and the operations that sessions and operators share:
+ * authorization, limits, direct reply-to, tracing, and publishing, fetching and deleting without a client connection.
  */
 @NullMarked
 package io.jumpmq.broker;

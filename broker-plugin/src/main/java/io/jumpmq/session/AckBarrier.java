@@ -1,6 +1,6 @@
 package io.jumpmq.session;
 
-import io.jumpmq.broker.Publisher;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.Delivery;

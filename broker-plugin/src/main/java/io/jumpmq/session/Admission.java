@@ -27,16 +27,16 @@ public record Admission(ConnectionContext context, User user, VirtualHost vhost)
             throw new AmqpException(
                     refusal, "access to vhost '" + vhost.name() + "' refused for user '" + user.name() + "'");
         }
-        OptionalInt max = broker.limits(user.name()).maxConnections();
-        if (!broker.userConnections().add(user.name(), max)) {
+        OptionalInt max = broker.clusterLoad().limits(user.name()).maxConnections();
+        if (!broker.clusterLoad().userConnections().add(user.name(), max)) {
             throw new LimitException(
                     ReplyCode.NOT_ALLOWED,
                     "connection refused for user '" + user.name() + "': user connection limit (" + max.orElse(0)
                             + ") is reached");
         }
         OptionalInt vhostMax = vhost.limits().maxConnections();
-        if (!broker.vhostConnections().add(vhost.name(), vhostMax)) {
-            broker.userConnections().subtract(user.name(), 1);
+        if (!broker.clusterLoad().vhostConnections().add(vhost.name(), vhostMax)) {
+            broker.clusterLoad().userConnections().subtract(user.name(), 1);
             throw new LimitException(
                     ReplyCode.NOT_ALLOWED,
                     "access to vhost '" + vhost.name() + "' refused for user '" + user.name() + "': connection limit ("
@@ -51,8 +51,8 @@ public record Admission(ConnectionContext context, User user, VirtualHost vhost)
      * @throws LimitException when the user has as many as may be
      */
     public void beginChannel() {
-        OptionalInt max = context.broker().limits(user.name()).maxChannels();
-        if (!context.broker().userChannels().add(user.name(), max)) {
+        OptionalInt max = context.broker().clusterLoad().limits(user.name()).maxChannels();
+        if (!context.broker().clusterLoad().userChannels().add(user.name(), max)) {
             throw new LimitException(
                     ReplyCode.NOT_ALLOWED,
                     "number of channels opened for user '" + user.name()
@@ -62,7 +62,7 @@ public record Admission(ConnectionContext context, User user, VirtualHost vhost)
 
     /** One has ended. */
     public void endChannel() {
-        context.broker().userChannels().subtract(user.name(), 1);
+        context.broker().clusterLoad().userChannels().subtract(user.name(), 1);
     }
 
     /** What the user may do at this moment. */
@@ -77,8 +77,8 @@ public record Admission(ConnectionContext context, User user, VirtualHost vhost)
 
     /** It has ended, and what was its alone goes with it. */
     public void leave(Receiver<CatalogLog.Outcome> then) {
-        context.broker().vhostConnections().subtract(vhost.name(), 1);
-        context.broker().userConnections().subtract(user.name(), 1);
-        context.broker().submit(context.loop(), new Command.ReleaseConnection(context.id()), user.name(), false, then);
+        context.broker().clusterLoad().vhostConnections().subtract(vhost.name(), 1);
+        context.broker().clusterLoad().userConnections().subtract(user.name(), 1);
+        context.broker().commands().submit(context.loop(), new Command.ReleaseConnection(context.id()), user.name(), false, then);
     }
 }

@@ -52,7 +52,7 @@ public final class Login {
     public void attempt(Mechanism mechanism, byte[] response) {
         ConnectionContext context = connection.context();
         Authenticator.Outcome outcome = context.authenticator().authenticate(mechanism, response, context.peer());
-        NodeCounters events = context.broker().events();
+        NodeCounters events = context.broker().counters().events();
         events.count(NodeCounters.Event.AMQP_LOGIN);
         if (outcome.user() != null) {
             answer.admitted(outcome.user(), mechanism);

@@ -107,8 +107,8 @@ public final class PublisherFlow {
     }
 
     private void lookAtNode() {
-        congestion = context.broker().congestion();
-        if (context.broker().isClustered()) {
+        congestion = context.broker().backpressure().congestion();
+        if (context.broker().queues().isClustered()) {
             generalAlarm = memory.mayPark() ? "" : Congestion.MEMORY.reason();
         } else {
             generalAlarm = congestion.reason();
@@ -161,11 +161,11 @@ public final class PublisherFlow {
         long throttleMillis = 0;
         if (throttledBytes > 0) {
             throttledMillis = context.loop().nowMillis();
-            throttleMillis = context.broker().throttle(context.loop()).pauseMillis(throttledBytes, throttledMillis);
+            throttleMillis = context.broker().backpressure().throttle(context.loop()).pauseMillis(throttledBytes, throttledMillis);
             throttledBytes = 0;
         }
         boolean isBusy = publishesHere && congestion == Congestion.BUSY;
-        if (context.broker().isClustered()) {
+        if (context.broker().queues().isClustered()) {
             publishesHere = isBusy;
         }
         return isWaiting() || isBusy || awaitsHomes ? CONGESTED_MILLIS : throttleMillis;

@@ -107,7 +107,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         this.loop = loop;
         this.socketLoop = socketLoop;
         this.broker = broker;
-        this.counters = SocketCounters.ofConnection(broker.socketCounters(loop));
+        this.counters = SocketCounters.ofConnection(broker.counters().sockets(loop));
         this.authenticator = authenticator;
         this.settings = settings;
         this.properties = properties;
@@ -284,7 +284,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     public void channelInactive(ChannelHandlerContext ctx) {
         all.remove(this);
         if (open.remove(this)) {
-            broker.events().count(NodeCounters.Event.CONNECTION_CLOSED);
+            broker.counters().events().count(NodeCounters.Event.CONNECTION_CLOSED);
         }
         stopTicking();
         Connection ended = connection;
@@ -477,7 +477,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         user = newUser;
         vhost = newVhost;
         open.add(this);
-        broker.events().count(NodeCounters.Event.CONNECTION_OPENED);
+        broker.counters().events().count(NodeCounters.Event.CONNECTION_OPENED);
         LOG.info("{} {} user '{}' opened vhost '{}'", id, who, newUser, newVhost);
     }
 

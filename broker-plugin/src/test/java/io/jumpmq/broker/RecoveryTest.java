@@ -1,5 +1,7 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.catalog.RecoveryException;
+import io.jumpmq.broker.runtime.MessageStore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -48,7 +50,7 @@ class RecoveryTest {
                         new MemoryBudget(Long.MAX_VALUE, Long.MAX_VALUE, () -> {}),
                         new VolatileCatalogLog(),
                         MessageStore.VOLATILE)
-                .recover(changes, 0);
+                .commands().recover(changes, 0);
     }
 
     private static List<Change> ringOf(int queues) {

@@ -84,7 +84,7 @@ class AbsentNodeTest {
     }
 
     private void run(ClusteredNode node, Command command) {
-        await(node.broker().broker().administer(List.of(command)));
+        await(node.broker().broker().commands().administer(List.of(command)));
     }
 
     private void await(CompletableFuture<?> done) {
@@ -197,7 +197,7 @@ class AbsentNodeTest {
     /** A second timer on the leader, for which the third node is unreachable. It counts only when the returned action runs. */
     private Runnable timerOnLeader(long timeoutMillis) {
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
-        Loop loop = leader.broker().broker().catalogLoop();
+        Loop loop = leader.broker().broker().commands().loop();
         Evictions evictions = new Evictions(
                 loop, (ClusterCatalogLog) leader.clusterNode().log(), node -> !node.equals(third.id()), timeoutMillis);
         return () -> {

@@ -142,10 +142,10 @@ class BacklogTest {
     @Test
     void aQueueDoesNotExpireBeforeClientsCanCome() {
         declare(home, "q", Map.of("x-expires", 5_000));
-        home.broker().broker().suspendExpiry();
+        home.broker().broker().queues().suspendExpiry();
         cluster.run(8_000);
 
-        home.broker().broker().resumeExpiry();
+        home.broker().broker().queues().resumeExpiry();
         cluster.run(4_000);
 
         assertThat(home.broker().vhost().queue("q")).isNotNull();
@@ -237,7 +237,7 @@ class BacklogTest {
             return figures(home, "q").ready() == 0;
         });
 
-        assertThat(home.broker().broker().storeFigures().messages().read()).isLessThan(MESSAGES * 3L / 2);
+        assertThat(home.broker().broker().store().figures().messages().read()).isLessThan(MESSAGES * 3L / 2);
     }
 
     @Test
@@ -327,7 +327,7 @@ class BacklogTest {
     }
 
     private void move() {
-        home.owes(home.broker().broker().administer(List.of(new Command.MoveQueue("/", "q", other.id()))));
+        home.owes(home.broker().broker().commands().administer(List.of(new Command.MoveQueue("/", "q", other.id()))));
     }
 
     /** It stays there for two seconds, for the third node has a lane to the old home and does not answer. */

@@ -51,7 +51,7 @@ class ClusterOfBrokersTest {
     @BeforeEach
     void comeTogether() {
         Broker broker = first.broker().broker();
-        await(broker.administer(List.of(new Command.DeclareExchange(
+        await(broker.commands().administer(List.of(new Command.DeclareExchange(
                 "/", "ring", "x-consistent-hash", true, false, false, FieldTable.EMPTY, broker.operator()))));
         await(declare(first, "q1", FieldTable.EMPTY));
         cluster.await(
@@ -68,13 +68,13 @@ class ClusterOfBrokersTest {
 
     private static CompletableFuture<List<Change>> declare(ClusteredNode node, String queue, FieldTable arguments) {
         Broker broker = node.broker().broker();
-        return broker.administer(
+        return broker.commands().administer(
                 List.of(new Command.DeclareQueue("/", queue, true, false, false, arguments, broker.operator())));
     }
 
     private static CompletableFuture<List<Change>> bind(ClusteredNode node, String queue, int weight) {
         Broker broker = node.broker().broker();
-        return broker.administer(List.of(new Command.Bind(
+        return broker.commands().administer(List.of(new Command.Bind(
                 "/",
                 "ring",
                 DestinationKind.QUEUE,
@@ -148,7 +148,7 @@ class ClusterOfBrokersTest {
                         "/", "ring", "topic", true, false, false, FieldTable.EMPTY, broker.operator()),
                 new Command.DeleteExchange("/", "ring", false));
         second.broker()
-                .execute(loop, () -> loop.run(() -> broker.submitEach(loop, commands, "", true, answer::complete)));
+                .execute(loop, () -> loop.run(() -> broker.commands().submitEach(loop, commands, "", true, answer::complete)));
         await(answer);
         assertThat(answer.join()).hasSize(2);
         second.crash();
@@ -216,7 +216,7 @@ class ClusterOfBrokersTest {
                         "ring",
                         List.of(new Command.Weight(DestinationKind.QUEUE, "q1", 0)),
                         OptionalLong.empty()))) {
-            assertThatThrownBy(() -> await(broker.administer(List.of(undo))))
+            assertThatThrownBy(() -> await(broker.commands().administer(List.of(undo))))
                     .hasMessageContaining("cannot reach a majority");
         }
     }
@@ -246,7 +246,7 @@ class ClusterOfBrokersTest {
 
         Broker broker = full.broker().broker();
         long id = Objects.requireNonNull(queue(full, "q1")).id();
-        CompletableFuture<?> refused = broker.administer(List.of(new Command.DeleteQueue("/", "q1", id)));
+        CompletableFuture<?> refused = broker.commands().administer(List.of(new Command.DeleteQueue("/", "q1", id)));
         CompletableFuture<?> known = declare(full, "q1", FieldTable.EMPTY);
         cluster.run(20);
         assertThatThrownBy(refused::join).hasMessageContaining("use another node");
@@ -263,7 +263,7 @@ class ClusterOfBrokersTest {
         cluster.run(2_000);
         RingState<RingMember> agreed = ring(third);
         cluster.rings().exempt(third.name());
-        Loop loop = third.broker().broker().catalogLoop();
+        Loop loop = third.broker().broker().commands().loop();
         third.broker()
                 .execute(
                         loop,

@@ -245,7 +245,7 @@ final class ClusterStory extends Story {
 
     private void ask(ClusteredNode node, Command... commands) {
         String mark = "operation " + operations.size();
-        add(node, mark, node.broker().broker().administer(List.of(commands), mark));
+        add(node, mark, node.broker().broker().commands().administer(List.of(commands), mark));
     }
 
     private void add(ClusteredNode node, String mark, CompletableFuture<List<Change>> answer) {
@@ -274,7 +274,7 @@ final class ClusterStory extends Story {
         node.broker()
                 .execute(
                         loop,
-                        () -> loop.run(() -> broker.submitEach(
+                        () -> loop.run(() -> broker.commands().submitEach(
                                 loop, commands, mark, true, outcomes -> tell(commands, outcomes, answer))));
         add(node, mark, answer);
     }

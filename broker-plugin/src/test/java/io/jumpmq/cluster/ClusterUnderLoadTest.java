@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.Publisher;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
@@ -102,7 +102,7 @@ class ClusterUnderLoadTest {
         }
 
         private CompletableFuture<List<Change>> ask(ClusteredNode node, Command command) {
-            return node.broker().broker().administer(List.of(command));
+            return node.broker().broker().commands().administer(List.of(command));
         }
 
         private CompletableFuture<List<Change>> bind(ClusteredNode node, int queue, int weight) {
@@ -245,8 +245,7 @@ class ClusterUnderLoadTest {
     /** Where a node sends a key. */
     private static String queueOf(String key, ClusteredNode node) {
         VirtualHost vhost = node.broker().vhost();
-        Publisher publisher = new Publisher(
-                node.broker().broker(), vhost, node.broker().loops().get(0));
+        Publisher publisher = new Publisher(node.broker().broker().catalog(), node.broker().broker().counters().drops(), vhost, node.broker().loops().get(0));
         Message message = new Message(
                 "ring", key.getBytes(UTF_8), BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
         return Publisher.names(publisher.route(vhost.requireExchange("ring"), message))

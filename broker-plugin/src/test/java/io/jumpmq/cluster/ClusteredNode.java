@@ -1,6 +1,6 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.broker.MessageStore;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.cluster.Cluster;
@@ -173,7 +173,7 @@ final class ClusteredNode {
             ClusterNode cluster = storage.cluster();
             Optional<RestoredRaftState> restored =
                     raftStore.open(SimulatedDisks.openRaftStore(storage.opened, new EngineCodec()));
-            Loop loop = node.broker().catalogLoop();
+            Loop loop = node.broker().commands().loop();
             node.execute(
                     loop,
                     () -> loop.run(() -> {
@@ -203,7 +203,7 @@ final class ClusteredNode {
 
         /** What its earlier lives left goes when the others agree. */
         private void release() {
-            later(node.broker().releaseEarlierIncarnations(), () -> begun = true, this::release);
+            later(node.broker().commands().releaseEarlierIncarnations(), () -> begun = true, this::release);
         }
 
         /** Does something when an answer has come, or something else soon when it was none. */
@@ -211,7 +211,7 @@ final class ClusteredNode {
         private void later(CompletableFuture<?> answer, Runnable next, Runnable again) {
             answer.whenComplete((unused, failure) -> {
                 if (run == this) {
-                    Loop loop = node.broker().catalogLoop();
+                    Loop loop = node.broker().commands().loop();
                     node.execute(
                             loop, () -> loop.run(failure == null ? next : () -> loop.schedule(again, RETRY_MILLIS)));
                 }

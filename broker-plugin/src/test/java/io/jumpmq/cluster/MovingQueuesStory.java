@@ -65,7 +65,7 @@ final class MovingQueuesStory extends Story {
             ClusteredNode home = cluster.nodes().get(i);
             var declared = home.broker()
                     .broker()
-                    .administer(List.of(new Command.DeclareQueue(
+                    .commands().administer(List.of(new Command.DeclareQueue(
                             "/",
                             "q" + i,
                             true,
@@ -157,7 +157,7 @@ final class MovingQueuesStory extends Story {
     }
 
     private static void move(String queue, ClusteredNode asked, ClusteredNode to) {
-        asked.owes(asked.broker().broker().administer(List.of(new Command.MoveQueue("/", queue, to.id()))));
+        asked.owes(asked.broker().broker().commands().administer(List.of(new Command.MoveQueue("/", queue, to.id()))));
     }
 
     private void heal() throws IOException {

@@ -42,7 +42,7 @@ class PropagationTest {
 
     /** As the HTTP API does. */
     private static CompletableFuture<?> administer(ClusteredNode node, String queue, FieldTable arguments) {
-        return node.broker().broker().administer(List.of(declaration(node, queue, arguments)));
+        return node.broker().broker().commands().administer(List.of(declaration(node, queue, arguments)));
     }
 
     /** As an AMQP 1.0 session does. */
@@ -52,7 +52,7 @@ class PropagationTest {
         Loop loop = broker.loops().get(0);
         Command command = declaration(node, queue, FieldTable.EMPTY);
         node.broker()
-                .execute(loop, () -> loop.run(() -> broker.submit(loop, command, "guest", true, answer::complete)));
+                .execute(loop, () -> loop.run(() -> broker.commands().submit(loop, command, "guest", true, answer::complete)));
         return answer;
     }
 
@@ -66,7 +66,7 @@ class PropagationTest {
                 .toList();
         node.broker()
                 .execute(
-                        loop, () -> loop.run(() -> broker.submitEach(loop, commands, "guest", true, answer::complete)));
+                        loop, () -> loop.run(() -> broker.commands().submitEach(loop, commands, "guest", true, answer::complete)));
         return answer;
     }
 

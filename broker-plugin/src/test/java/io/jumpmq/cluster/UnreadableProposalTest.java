@@ -26,7 +26,7 @@ class UnreadableProposalTest {
         long index = node.cluster().appliedIndex();
 
         Policy policy = Policy.of("p", ".*", Policy.Target.QUEUES, 0, Map.of("delivery-limit", -1L), false);
-        CompletableFuture<?> answer = broker.administer(List.of(new Command.SetPolicy("/", policy)));
+        CompletableFuture<?> answer = broker.commands().administer(List.of(new Command.SetPolicy("/", policy)));
         cluster.await("an answer", 5_000, answer::isDone);
 
         assertThatThrownBy(answer::join).hasMessageContaining("finish the upgrade first");

@@ -1,6 +1,6 @@
 package io.jumpmq.simulation;
 
-import io.jumpmq.broker.MessageStore;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.VolatileCatalogLog;

@@ -203,7 +203,7 @@ final class QueueStory extends Story {
                 .isInstanceOf(expected.isEmpty() ? Method.BasicGetEmpty.class : Method.BasicGetOk.class);
         if (reply.method instanceof Method.BasicGetOk ok) {
             expect(expected.orElseThrow(), reply, ok.redelivered());
-            counts.add(node.broker().alarms().isEmpty() ? "gets" : "gets during an alarm");
+            counts.add(node.broker().backpressure().alarms().isEmpty() ? "gets" : "gets during an alarm");
             if (!noAck) {
                 worker.held.put(ok.deliveryTag(), expected.orElseThrow());
             }
@@ -328,7 +328,7 @@ final class QueueStory extends Story {
         trace("set a policy: message-ttl " + ttl + ", max-length " + maxLength);
         Policy policy = Policy.of(
                 "limits", QUEUE, Policy.Target.QUEUES, 0, Map.of("message-ttl", ttl, "max-length", maxLength), false);
-        var done = node.broker().administer(List.of(new Command.SetPolicy(SimulatedNode.VHOST, policy)));
+        var done = node.broker().commands().administer(List.of(new Command.SetPolicy(SimulatedNode.VHOST, policy)));
         rest();
         assertThat(done).isCompleted();
         model.follow(rules.withPolicy(ttl, maxLength));

@@ -116,12 +116,12 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
 
     /** Whether it would wait if it published now. */
     public boolean mustWait() {
-        return machine.pauseMillis() > 0 || !node.broker().alarms().isEmpty();
+        return machine.pauseMillis() > 0 || !node.broker().backpressure().alarms().isEmpty();
     }
 
     /** Whether the broker looks at nothing more of what it has sent, because it has published during an alarm. */
     public boolean isHeldByAlarm() {
-        return isWaiting() && !node.broker().alarms().isEmpty();
+        return isWaiting() && !node.broker().backpressure().alarms().isEmpty();
     }
 
     /** Whether it was held by an alarm that is over: who reads a socket asks again and again. */

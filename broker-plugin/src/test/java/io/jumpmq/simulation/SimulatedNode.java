@@ -1,7 +1,7 @@
 package io.jumpmq.simulation;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.QueuePlacement;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -81,14 +81,14 @@ public final class SimulatedNode {
                 broker.catalog()::user, Set.of(), Mechanisms.DEFAULT, new LoginGuard(simulation::nowMillis));
         List<Change> catalog = new ArrayList<>();
         catalogLoop.run(() -> {
-            broker.recover(storage.recovered(), storage.highestQueue());
+            broker.commands().recover(storage.recovered(), storage.highestQueue());
             if (broker.catalog().vhosts().isEmpty()) {
-                broker.prepare(List.of(
+                broker.commands().prepare(List.of(
                         new Command.CreateVhost(VHOST, "", Set.of()),
                         new Command.PutUser("guest", PasswordHash.of("guest", new byte[4]), Set.of()),
                         new Command.SetPermission(VHOST, "guest", Permission.ALL)));
             }
-            catalog.addAll(broker.snapshot());
+            catalog.addAll(broker.commands().snapshot());
         });
         storage.begin(catalog);
         for (Simulation.Work work : storage.workers()) {
@@ -106,7 +106,7 @@ public final class SimulatedNode {
     }
 
     private void releaseEarlierIncarnations() {
-        CompletableFuture<?> released = broker.releaseEarlierIncarnations();
+        CompletableFuture<?> released = broker.commands().releaseEarlierIncarnations();
         settleLoops();
         if (released.isCompletedExceptionally() && !isBroken()) {
             throw new IllegalStateException("what earlier lives left is still there");
@@ -157,7 +157,7 @@ public final class SimulatedNode {
 
     /** Has all queues let go of what they can, as when memory is short. */
     public void pageOut() {
-        broker.pageOut();
+        broker.queues().pageOut();
     }
 
     public long nowMillis() {
@@ -218,7 +218,7 @@ public final class SimulatedNode {
     /** Stops in order, whatever the storage has to do still. All clients are gone. */
     public void stop() throws IOException {
         settleLoops();
-        Map<Long, CompletableFuture<Long>> answers = broker.noteSeen();
+        Map<Long, CompletableFuture<Long>> answers = broker.queues().noteSeen();
         settleLoops();
         Map<Long, Long> seen = new HashMap<>();
         answers.forEach((queue, answer) -> seen.put(queue, answer.join()));

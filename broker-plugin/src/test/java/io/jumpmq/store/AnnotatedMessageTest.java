@@ -34,7 +34,7 @@ class AnnotatedMessageTest {
     AnnotatedMessageTest() throws Exception {
         node = start();
         var declared = node.broker()
-                .administer(List.of(new Command.DeclareQueue(
+                .commands().administer(List.of(new Command.DeclareQueue(
                         SimulatedNode.VHOST,
                         "q",
                         true,

@@ -560,7 +560,7 @@ final class BrokerStory extends Story {
                 ? new Command.SetPolicy(
                         SimulatedNode.VHOST, Policy.of("p", "DYING", Policy.Target.QUEUES, 0, definition, false))
                 : new Command.DeletePolicy(SimulatedNode.VHOST, "p", false);
-        node.broker().administer(List.of(command));
+        node.broker().commands().administer(List.of(command));
     }
 
     /** Everything that is there is taken out, and it is what has to be. */

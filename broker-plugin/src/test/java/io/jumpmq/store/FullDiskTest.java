@@ -44,7 +44,7 @@ class FullDiskTest {
 
     /** Carries a command out; why it was refused, or null. */
     private static @Nullable AmqpException refusal(SimulatedNode node, Command command) {
-        CompletableFuture<?> done = node.broker().administer(List.of(command));
+        CompletableFuture<?> done = node.broker().commands().administer(List.of(command));
         node.settle();
         assertThat(node.isBroken()).as("after %s", command).isFalse();
         assertThat(done).as("%s is answered", command).isDone();
@@ -105,7 +105,7 @@ class FullDiskTest {
         assertThat(refused).hasMessageContaining("disk is full").hasMessageContaining("deletions are still allowed");
         assertThat(declared).hasSizeGreaterThan(20);
         node.advance(2_000);
-        assertThat(node.broker().congestion()).as("publishers wait").isEqualTo(Congestion.DISK);
+        assertThat(node.broker().backpressure().congestion()).as("publishers wait").isEqualTo(Congestion.DISK);
 
         SimulatedNode again = start(catalogDisk.kill(), messageDisk.kill());
         assertThat(queues(again)).as("what was answered is recorded").isEqualTo(queues(node));
@@ -122,10 +122,10 @@ class FullDiskTest {
         assertThat(bindings(empty)).isEqualTo(bindings(node));
 
         catalogDisk.room(1 << 30);
-        for (int i = 0; i < 200 && node.broker().congestion() != Congestion.NONE; i++) {
+        for (int i = 0; i < 200 && node.broker().backpressure().congestion() != Congestion.NONE; i++) {
             node.advance(1_000);
         }
-        assertThat(node.broker().congestion()).as("there is room again").isEqualTo(Congestion.NONE);
+        assertThat(node.broker().backpressure().congestion()).as("there is room again").isEqualTo(Congestion.NONE);
         assertThat(refusal(node, declare("later"))).isNull();
     }
 
@@ -136,12 +136,12 @@ class FullDiskTest {
         for (int i = 0; i < 2_000; i++) {
             many.add(declare("q" + i));
         }
-        CompletableFuture<?> done = node.broker().administer(many);
+        CompletableFuture<?> done = node.broker().commands().administer(many);
         node.settle();
         assertThat(done).isCompleted();
         catalogDisk.room(0);
         CompletableFuture<?> more = node.broker()
-                .administer(many.stream()
+                .commands().administer(many.stream()
                         .map(command -> declare("more" + ((Command.DeclareQueue) command).name()))
                         .toList());
         node.settle();

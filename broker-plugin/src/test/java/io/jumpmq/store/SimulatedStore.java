@@ -1,6 +1,6 @@
 package io.jumpmq.store;
 
-import io.jumpmq.broker.MessageStore;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
@@ -132,9 +132,9 @@ public final class SimulatedStore implements NodeStorage {
 
     /** Has the catalog's journal of a node begin anew. */
     static void snapshot(SimulatedNode node) {
-        Loop loop = node.broker().catalogLoop();
+        Loop loop = node.broker().commands().loop();
         JournalRecorder recorder = (JournalRecorder) ((SimulatedStore) node.storage()).store.catalogRecorder();
-        node.execute(loop, () -> loop.run(() -> recorder.snapshot(node.broker()::snapshot)));
+        node.execute(loop, () -> loop.run(() -> recorder.snapshot(node.broker().commands()::snapshot)));
     }
 
     private Tasks tasks(String what) {

@@ -1,7 +1,7 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.QueuePlacement;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.loop.Loop;

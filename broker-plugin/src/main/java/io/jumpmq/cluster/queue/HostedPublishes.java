@@ -110,7 +110,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
     /** Somebody here waits for it, or did. */
     void reply(ByteBuf in) {
         if (!broker.replies().deliverHere(loop, read(in))) {
-            broker.drops().count(DropReason.REPLY_UNDELIVERABLE, "node " + node, 1);
+            broker.counters().drops().count(DropReason.REPLY_UNDELIVERABLE, "node " + node, 1);
         }
         outbox.wake();
     }
@@ -161,7 +161,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
     /** When a turn ends. */
     void writeAnswers() {
         window.flush(this);
-        Congestion congestion = broker.congestion();
+        Congestion congestion = broker.backpressure().congestion();
         if (congestion == Congestion.NONE) {
             takenBytes = receivedBytes;
         }

@@ -59,7 +59,7 @@ final class QueueHost implements LaneHandler {
         this.outbox = new Outbox(loop, this::endTurn);
         this.batches = new BatchReader(broker.incarnation());
         this.publishes = new HostedPublishes(broker, node, loop, outbox, formats);
-        this.deliveries = new HostedDeliveries(loop, outbox, broker.drops());
+        this.deliveries = new HostedDeliveries(loop, outbox, broker.counters().drops());
     }
 
     private void endTurn() {
@@ -140,7 +140,7 @@ final class QueueHost implements LaneHandler {
             version = now;
             queues.clear();
         }
-        known = Math.max(known, broker.newestQueue());
+        known = Math.max(known, broker.queues().newestQueue());
         Early first = early.peek();
         if (first != null && loop.nowMillis() - first.sinceMillis >= UNHEARD_OF_MILLIS) {
             known = Math.max(known, first.queue);
@@ -199,11 +199,11 @@ final class QueueHost implements LaneHandler {
     private QueuePort queue(long id) {
         QueuePort known = queues.get(id);
         if (known == null) {
-            known = broker.localQueue(id);
+            known = broker.queues().localQueue(id);
             if (known == null) {
                 return new UnreachableQueue(
                         "a deleted or moved queue",
-                        () -> broker.drops()
+                        () -> broker.counters().drops()
                                 .count(DropReason.QUEUE_DELETED, "a queue that another node still routed to", 1));
             }
             queues.put(id, known);

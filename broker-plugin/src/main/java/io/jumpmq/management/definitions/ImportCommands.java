@@ -1,6 +1,6 @@
 package io.jumpmq.management.definitions;
 
-import io.jumpmq.broker.CatalogActor;
+import io.jumpmq.broker.catalog.CatalogActor;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.management.http.HttpError;

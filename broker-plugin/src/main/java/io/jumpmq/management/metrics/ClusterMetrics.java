@@ -1,6 +1,6 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.QueuePlacement;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.queue.LinkFigures;

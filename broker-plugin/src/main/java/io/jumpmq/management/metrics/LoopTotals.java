@@ -1,7 +1,7 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.BrokerCounters;
-import io.jumpmq.broker.DeathCounters;
+import io.jumpmq.broker.runtime.BrokerCounters;
+import io.jumpmq.broker.runtime.DeathCounters;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DeliveryCounters;

@@ -1,7 +1,7 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.DeathCounters;
-import io.jumpmq.broker.DeathCounters.Strategy;
+import io.jumpmq.broker.runtime.DeathCounters;
+import io.jumpmq.broker.runtime.DeathCounters.Strategy;
 import io.jumpmq.broker.queue.DeathReason;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DeliveryCounters;

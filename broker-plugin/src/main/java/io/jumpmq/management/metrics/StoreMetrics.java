@@ -1,6 +1,6 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.MessageStore;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.management.stats.NodeStats;
 import io.jumpmq.metrics.DiskCounters;
 import io.jumpmq.metrics.StoreFigures;

@@ -64,7 +64,7 @@ final class AcknowledgementTimeouts {
         }
         ChannelConsumer consumer = delivery.consumer();
         long timeout = timeoutMillis(delivery.queue());
-        connection.context().broker().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
+        connection.context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
         connection
                 .context()
                 .listener()

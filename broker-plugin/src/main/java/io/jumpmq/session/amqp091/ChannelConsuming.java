@@ -353,7 +353,7 @@ final class ChannelConsuming {
             connection
                     .context()
                     .broker()
-                    .drops()
+                    .counters().drops()
                     .count(DropReason.REPLY_UNDELIVERABLE, connection.context().name(), 1);
             return;
         }
@@ -422,7 +422,7 @@ final class ChannelConsuming {
             return;
         }
         Receiver<Integer> done = connection.awaiting(channel.number(), queues -> closeLate(then));
-        ConsumerExit exit = connection.context().broker().consumerExit();
+        ConsumerExit exit = connection.context().broker().queues().consumerExit();
         Countdown left = new Countdown(unsettled.size(), () -> done.receive(unsettled.size()));
         unsettled.forEach((queue, deliveries) ->
                 queue.close(loop, leaving.getOrDefault(queue, List.of()), deliveries, exit, closed -> left.run()));

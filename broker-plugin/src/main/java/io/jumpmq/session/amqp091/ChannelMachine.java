@@ -43,7 +43,7 @@ final class ChannelMachine {
     ChannelMachine(int number, OpenConnection connection) {
         this.number = number;
         this.connection = connection;
-        ChannelCounters ofLoop = connection.context().broker().counters(loop());
+        ChannelCounters ofLoop = connection.context().broker().counters().channels(loop());
         this.counters = ChannelCounters.ofChannel(ofLoop);
         this.content = new ContentAssembly(connection.largestBody(), connection.memory());
         this.replies = new DirectReplies(connection.context().broker().replies());
@@ -265,7 +265,7 @@ final class ChannelMachine {
         replies.close();
         content.abandon();
         state = State.CLOSED;
-        connection.context().broker().counters(loop()).channelClosed();
+        connection.context().broker().counters().channels(loop()).channelClosed();
         consuming.close(then);
     }
 

@@ -6,7 +6,7 @@ import io.jumpmq.amqp.EncodedProperties;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.broker.Authorization;
-import io.jumpmq.broker.Publisher;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
@@ -176,7 +176,7 @@ final class ChannelPublishing {
 
     /** A node that is cut off cannot know that a message has no queue, so it confirms only one that it has returned. */
     private PublishOutcome unroutable(boolean isReturned) {
-        return isReturned || !connection.context().broker().mayBeOutdated()
+        return isReturned || !connection.context().broker().commands().isCutOff()
                 ? PublishOutcome.ACCEPTED
                 : PublishOutcome.UNREACHABLE;
     }

@@ -160,7 +160,7 @@ final class ChannelTopology {
                     ReplyCode.ACCESS_REFUSED, "queue name '" + name + "' contains reserved prefix 'amq.*'");
         }
         connection.authorization().requireQueueDeclaration(name, declare.arguments());
-        connection.context().broker().events().count(NodeCounters.Event.QUEUE_DECLARED);
+        connection.context().broker().counters().events().count(NodeCounters.Event.QUEUE_DECLARED);
         lastQueue = name; // Whatever comes next may mean it; if it is refused, nothing does on this channel.
         Command.DeclareQueue command = new Command.DeclareQueue(
                 connection.vhost().name(),
@@ -203,7 +203,7 @@ final class ChannelTopology {
         Runnable again = () -> connection
                 .context()
                 .broker()
-                .submit(
+                .commands().submit(
                         channel.loop(),
                         command,
                         connection.user().name(),

@@ -111,7 +111,7 @@ final class TopologyChanges {
             connection
                     .context()
                     .broker()
-                    .submitEach(
+                    .commands().submitEach(
                             connection.context().loop(),
                             changes.stream().map(change -> change.command).toList(),
                             connection.user().name(),

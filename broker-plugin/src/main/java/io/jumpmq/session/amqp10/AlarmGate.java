@@ -72,7 +72,7 @@ final class AlarmGate {
     }
 
     private boolean isSingleNode() {
-        return !connection.context().broker().isClustered();
+        return !connection.context().broker().queues().isClustered();
     }
 
     boolean isClosed() {

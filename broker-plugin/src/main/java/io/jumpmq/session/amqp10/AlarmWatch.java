@@ -58,7 +58,7 @@ final class AlarmWatch {
                 return;
             }
             schedule();
-            if (alarm != broker.congestion().isAlarm()) {
+            if (alarm != broker.backpressure().congestion().isAlarm()) {
                 alarm = !alarm;
                 List.copyOf(ofLoop).forEach(Runnable::run);
             }

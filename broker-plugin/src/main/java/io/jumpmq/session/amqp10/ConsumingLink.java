@@ -407,7 +407,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 && link.head() != null
                 && link.head().getContext() instanceof Unsettled oldest
                 && nowMillis - oldest.sinceMillis > timeout) {
-            session.connection().context().broker().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
+            session.connection().context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "a message from " + record + " has not been settled within " + timeout
@@ -438,7 +438,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             }
         }
         Runnable left = () -> session.declarations().withdraw(link, then);
-        ConsumerExit exit = session.connection().context().broker().consumerExit();
+        ConsumerExit exit = session.connection().context().broker().queues().consumerExit();
         queue.close(loop, List.of(number), unsettled, exit, closing -> {
             if (late) {
                 queue.close(loop, List.of(), List.of(), exit, again -> left.run()); // After the deliveries in flight.

@@ -149,6 +149,6 @@ final class ImplicitDeclarations {
             }
         });
         String user = connection.user().name();
-        connection.context().broker().submit(connection.context().loop(), command, user, true, made);
+        connection.context().broker().commands().submit(connection.context().loop(), command, user, true, made);
     }
 }

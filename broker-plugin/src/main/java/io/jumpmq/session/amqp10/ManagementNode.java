@@ -192,7 +192,7 @@ final class ManagementNode {
         requireNotReserved("queue", requireName(name));
         requireText(arguments, "x-dead-letter-exchange");
         authorization().requireQueueDeclaration(name, arguments);
-        context.broker().events().count(NodeCounters.Event.QUEUE_DECLARED);
+        context.broker().counters().events().count(NodeCounters.Event.QUEUE_DECLARED);
         change(
                 new Command.DeclareQueue(
                         vhost.name(),
@@ -348,7 +348,7 @@ final class ManagementNode {
                 answer.refuse(status(failure, conflict), String.valueOf(failure.getMessage()));
             }
         });
-        context.broker().submit(context.loop(), command, user.name(), true, made);
+        context.broker().commands().submit(context.loop(), command, user.name(), true, made);
     }
 
     /** Receives what another loop answers, on which the client's answer depends. */

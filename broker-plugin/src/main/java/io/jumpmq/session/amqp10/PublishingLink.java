@@ -3,7 +3,7 @@ package io.jumpmq.session.amqp10;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.Authorization;
-import io.jumpmq.broker.Publisher;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;

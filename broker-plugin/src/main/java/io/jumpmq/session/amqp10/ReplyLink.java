@@ -45,7 +45,7 @@ final class ReplyLink implements LinkMachine {
 
     private void countDrop() {
         ConnectionContext context = session().connection().context();
-        context.broker().drops().count(DropReason.REPLY_UNDELIVERABLE, context.name(), 1);
+        context.broker().counters().drops().count(DropReason.REPLY_UNDELIVERABLE, context.name(), 1);
     }
 
     @Override

@@ -58,7 +58,7 @@ final class SessionMachine {
         this.number = number;
         this.session = session;
         this.connection = connection;
-        this.counters = ChannelCounters.ofChannel(connection.context().broker().counters(loop()));
+        this.counters = ChannelCounters.ofChannel(connection.context().broker().counters().channels(loop()));
         this.declarations = new ImplicitDeclarations(connection);
         session.setContext(this);
     }
@@ -70,7 +70,7 @@ final class SessionMachine {
     /** Its user may have it. */
     void begin() {
         open = true;
-        connection.context().broker().counters(loop()).channelOpened();
+        connection.context().broker().counters().channels(loop()).channelOpened();
     }
 
     int number() {
@@ -376,7 +376,7 @@ final class SessionMachine {
         }
         open = false;
         connection.ended();
-        connection.context().broker().counters(loop()).channelClosed();
+        connection.context().broker().counters().channels(loop()).channelClosed();
         List<LinkMachine> left = List.copyOf(links);
         links.clear();
         Countdown closed = new Countdown(left.size(), then);

@@ -1,6 +1,6 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

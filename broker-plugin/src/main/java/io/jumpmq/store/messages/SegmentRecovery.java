@@ -1,6 +1,6 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.Manifest;

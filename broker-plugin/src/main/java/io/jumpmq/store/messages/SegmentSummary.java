@@ -1,6 +1,6 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Varints;

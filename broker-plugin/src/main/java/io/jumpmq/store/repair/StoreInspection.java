@@ -1,6 +1,6 @@
 package io.jumpmq.store.repair;
 
-import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.store.StoreDisks;
 import io.jumpmq.store.StoreRecovery;

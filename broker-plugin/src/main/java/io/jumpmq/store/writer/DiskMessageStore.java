@@ -1,7 +1,7 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.DamagedMessage;
-import io.jumpmq.broker.MessageStore;
+import io.jumpmq.broker.runtime.DamagedMessage;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LogListener;

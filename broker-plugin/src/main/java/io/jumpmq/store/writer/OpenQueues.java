@@ -1,6 +1,6 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.broker.queue.LogListener;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.SegmentFiles;

@@ -49,7 +49,7 @@ class ClusterQueuesTest {
     private QueuePort port(String name, boolean durable, Incarnation home) {
         Command declare = new Command.DeclareQueue(
                 SimulatedNode.VHOST, name, durable, false, false, FieldTable.EMPTY, new ConnectionId(home, 1));
-        node.broker().prepare(List.of(declare));
+        node.broker().commands().prepare(List.of(declare));
         return node.vhost().requireQueue(name).port();
     }
 

@@ -33,12 +33,12 @@ class HomeTest {
             List.of(),
             new RecordingLinks(),
             node.loops(),
-            node.broker().drops());
+            node.broker().counters().drops());
     private final RemoteQueue queue;
 
     HomeTest() throws IOException {
         node.broker()
-                .prepare(List.of(new Command.DeclareQueue(
+                .commands().prepare(List.of(new Command.DeclareQueue(
                         SimulatedNode.VHOST, "q", false, false, false, FieldTable.EMPTY, TestIds.OPERATOR)));
         queue = new RemoteQueue(node.vhost().requireQueue("q"), 1, home);
         home.add(queue);

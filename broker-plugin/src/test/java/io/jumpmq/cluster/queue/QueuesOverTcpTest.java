@@ -6,7 +6,7 @@ import static org.awaitility.Durations.ONE_MINUTE;
 
 import io.jumpmq.app.ClusterSockets;
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.MessageStore;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.VolatileCatalogLog;
 import io.jumpmq.broker.cluster.Member;
@@ -99,7 +99,7 @@ class QueuesOverTcpTest {
         }
 
         QueuePort queue(Incarnation home) {
-            broker.administer(List.of(
+            broker.commands().administer(List.of(
                             new Command.CreateVhost(VHOST, "", Set.of()),
                             new Command.DeclareQueue(
                                     VHOST, "q", false, false, false, FieldTable.EMPTY, home.operator())))

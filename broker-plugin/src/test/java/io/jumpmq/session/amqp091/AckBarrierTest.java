@@ -54,7 +54,7 @@ class AckBarrierTest {
         nodes.goOn();
         assertThat(figures(nodes.near, "in").unacknowledged()).isEqualTo(1);
         assertThat(figures(nodes.far, "far").ready()).isEqualTo(1);
-        assertThat(nodes.near.broker().deferredSettlements().sum()).isZero();
+        assertThat(nodes.near.broker().counters().deferredSettlements().sum()).isZero();
     }
 
     @Test
@@ -91,7 +91,7 @@ class AckBarrierTest {
         ScriptedClient relay = new ScriptedClient(nodes.near).play(CONSUME);
         nodes.stall();
         relay.play(publish("routing-key=far") + "> 1 basic.ack delivery-tag=1");
-        assertThat(nodes.near.broker().deferredSettlements().sum()).isEqualTo(1);
+        assertThat(nodes.near.broker().counters().deferredSettlements().sum()).isEqualTo(1);
         nodes.goOn();
         assertThat(figures(nodes.far, "far").ready()).isEqualTo(1);
         assertThat(figures(nodes.far, "in").counters().acknowledged()).isEqualTo(1);

@@ -57,7 +57,7 @@ class AutoDeleteTest {
     void aQueueOutlastsTheShutdownOfItsConsumersNode(boolean isRemote) {
         SteppedBroker home = isRemote ? nodes.far : nodes.near;
         ScriptedClient client = consumer(home, true);
-        nodes.near.broker().interruptClients(true);
+        nodes.near.broker().queues().interruptClients(true);
         client.play("> hang-up");
         assertKept(home);
     }

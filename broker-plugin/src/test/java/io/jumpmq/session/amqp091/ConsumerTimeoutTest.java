@@ -101,7 +101,7 @@ class ConsumerTimeoutTest {
     }
 
     private long timedOut() {
-        return broker.broker().events().of(NodeCounters.Event.CONSUMER_TIMED_OUT);
+        return broker.broker().counters().events().of(NodeCounters.Event.CONSUMER_TIMED_OUT);
     }
 
     @Test
@@ -151,7 +151,7 @@ class ConsumerTimeoutTest {
         heard(client, ConsumerTimeoutTest::consume);
         publish(1);
         CompletableFuture<?> set = broker.broker()
-                .administer(List.of(new Command.SetPolicy(
+                .commands().administer(List.of(new Command.SetPolicy(
                         SteppedBroker.VHOST,
                         Policy.of("p", "", Policy.Target.QUEUES, 0, Map.of("consumer-timeout", 5_000), false))));
         broker.settle();

@@ -9,7 +9,7 @@ class DefaultDeliveryLimitTest {
     @CsvSource({"0, 0", "1, 1", "-1, 1"})
     void aQuorumQueueWithoutALimitFollowsTheBrokers(int limit, int leftAfterOneReturn) throws IOException {
         SteppedBroker broker = new SteppedBroker();
-        broker.broker().setDefaultDeliveryLimit(limit);
+        broker.broker().queues().setDefaultDeliveryLimit(limit);
         String script = """
                 > open
                 > 1 channel.open

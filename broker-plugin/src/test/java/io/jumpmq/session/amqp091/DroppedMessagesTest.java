@@ -25,8 +25,8 @@ class DroppedMessagesTest {
     private void assertDropped(Map<DropReason, Long> expected) {
         Map<DropReason, Long> dropped = new EnumMap<>(DropReason.class);
         for (DropReason reason : DropReason.values()) {
-            long total = nodes.near.broker().drops().total(reason)
-                    + nodes.far.broker().drops().total(reason);
+            long total = nodes.near.broker().counters().drops().total(reason)
+                    + nodes.far.broker().counters().drops().total(reason);
             if (total > 0) {
                 dropped.put(reason, total);
             }
@@ -114,7 +114,7 @@ class DroppedMessagesTest {
                 + publish("routing-key=near")
                 + declare("kept", "x-queue-type: \"quorum\"")
                 + publish("routing-key=kept"));
-        assertThat(nodes.near.broker().noteSeen()).hasSize(3);
+        assertThat(nodes.near.broker().queues().noteSeen()).hasSize(3);
         nodes.near.settle();
         assertDropped(Map.of(DropReason.SHUTDOWN, 2L));
     }

@@ -49,7 +49,7 @@ class PipeliningTest {
         long id = Objects.requireNonNull(broker.vhost().queue("q")).id();
         // In the catalog's turn that finds the queue there, before the client's loop hears of it.
         broker.execute(
-                () -> broker.broker().administer(List.of(new Command.DeleteQueue(SteppedBroker.VHOST, "q", id))));
+                () -> broker.broker().commands().administer(List.of(new Command.DeleteQueue(SteppedBroker.VHOST, "q", id))));
         ByteBuf second = Unpooled.buffer();
         write(second, 1, declare("q"));
         write(second, 1, new Method.BasicQos(0, 1, false));

@@ -29,7 +29,7 @@ class QueueDeletionTest {
     }
 
     private void commit() {
-        broker.broker().catalogLoop().run(log::commit);
+        broker.broker().commands().loop().run(log::commit);
         broker.settle();
     }
 
@@ -198,7 +198,7 @@ class QueueDeletionTest {
         other.play(publish("routing-key=unknown") + "< 1 basic.ack delivery-tag=1");
         log.isCutOff = true;
         other.play(publish("routing-key=unknown") + "< 1 basic.nack delivery-tag=2");
-        assertThat(broker.broker().drops().total(DropReason.UNROUTABLE)).isEqualTo(1);
+        assertThat(broker.broker().counters().drops().total(DropReason.UNROUTABLE)).isEqualTo(1);
         other.play(publish("routing-key=unknown mandatory=true") + content("basic.return")
                 + "< 1 basic.ack delivery-tag=3");
     }
@@ -217,9 +217,9 @@ class QueueDeletionTest {
     void creationsAndDeletionsAreCountedOnce() {
         change("queue.declare queue=q");
         change("queue.delete queue=q");
-        assertThat(broker.broker().events().of(NodeCounters.Event.QUEUE_CREATED))
+        assertThat(broker.broker().counters().events().of(NodeCounters.Event.QUEUE_CREATED))
                 .isEqualTo(1);
-        assertThat(broker.broker().events().of(NodeCounters.Event.QUEUE_DELETED))
+        assertThat(broker.broker().counters().events().of(NodeCounters.Event.QUEUE_DELETED))
                 .isEqualTo(1);
     }
 }

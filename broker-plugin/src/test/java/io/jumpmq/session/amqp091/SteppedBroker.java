@@ -1,7 +1,7 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.QueuePlacement;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;

@@ -132,7 +132,7 @@ class TopologyChangesTest {
     @Test
     void whatALogDidNotTakeIsAskedForAgain() {
         send(1, declare("a"), declare("b"), declare("c"));
-        broker.broker().catalogLoop().run(() -> log.commit(1));
+        broker.broker().commands().loop().run(() -> log.commit(1));
         broker.settle();
         assertThat(log.waiting()).containsExactly(2);
         commit();

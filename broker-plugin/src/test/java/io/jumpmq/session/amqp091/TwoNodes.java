@@ -62,7 +62,7 @@ final class TwoNodes {
             placements.put(place, queues);
             return queues;
         });
-        catalog.runOn(node.broker().catalogLoop());
+        catalog.runOn(node.broker().commands().loop());
         Objects.requireNonNull(placements.get(place)).serve(node.broker(), "n" + place);
         return node;
     }
@@ -75,7 +75,7 @@ final class TwoNodes {
     /** Has one of them know of a queue, whatever the other does. */
     void apply(String queue, SteppedBroker home, SteppedBroker node) {
         node.broker()
-                .prepare(List.of(new Command.DeclareQueue(
+                .commands().prepare(List.of(new Command.DeclareQueue(
                         SteppedBroker.VHOST,
                         queue,
                         false,
@@ -88,7 +88,7 @@ final class TwoNodes {
     /** Has one of them hear that a queue was deleted, whatever the other does. */
     void delete(String queue, SteppedBroker node) {
         node.broker()
-                .prepare(List.of(new Command.DeleteQueue(
+                .commands().prepare(List.of(new Command.DeleteQueue(
                         SteppedBroker.VHOST,
                         queue,
                         node.vhost().requireQueue(queue).id())));

@@ -2,7 +2,7 @@ package io.jumpmq.session.amqp10;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.QueuePlacement;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.queue.QueuePort;

@@ -53,7 +53,7 @@ final class Conversation {
     }
 
     void administer(Command... commands) {
-        var done = node.broker().administer(List.of(commands));
+        var done = node.broker().commands().administer(List.of(commands));
         node.settle();
         done.join();
     }

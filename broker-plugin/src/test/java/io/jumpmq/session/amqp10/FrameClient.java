@@ -2,7 +2,7 @@ package io.jumpmq.session.amqp10;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.broker.QueuePlacement;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
@@ -91,7 +91,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
                 false,
                 FieldTable.EMPTY,
                 node.broker().operator());
-        CompletableFuture<?> declared = node.broker().administer(List.of(declare));
+        CompletableFuture<?> declared = node.broker().commands().administer(List.of(declare));
         node.settle();
         declared.join();
         return node;

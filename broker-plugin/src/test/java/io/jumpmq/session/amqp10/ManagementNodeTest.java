@@ -148,7 +148,7 @@ class ManagementNodeTest {
     }
 
     private List<Change.BindingAdded> bindings() {
-        var found = node.broker().look(catalog -> catalog.bindings(node.vhost()));
+        var found = node.broker().commands().look(catalog -> catalog.bindings(node.vhost()));
         node.settle();
         return found.join();
     }
@@ -350,7 +350,7 @@ class ManagementNodeTest {
     @Test
     void aQueueTooManyIsForbidden() {
         VhostLimits one = new VhostLimits(OptionalInt.empty(), OptionalInt.of(1));
-        CompletableFuture<?> limited = node.broker().administer(List.of(new Command.SetVhostLimits("/", one)));
+        CompletableFuture<?> limited = node.broker().commands().administer(List.of(new Command.SetVhostLimits("/", one)));
         node.settle();
         limited.join();
         expect(201, "PUT", "/queues/a", Map.of());
@@ -362,7 +362,7 @@ class ManagementNodeTest {
     @Test
     void whoMayNotIsToldSoBeforeAnythingHappens() {
         node.broker()
-                .submit(
+                .commands().submit(
                         node.loops().get(1),
                         new Command.SetPermission("/", "guest", Permission.of("mine.*", "mine.*", "mine.*")),
                         "",

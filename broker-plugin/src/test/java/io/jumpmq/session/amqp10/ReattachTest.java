@@ -39,7 +39,7 @@ class ReattachTest {
     }
 
     private void administer(Command... commands) {
-        var done = node.broker().administer(List.of(commands));
+        var done = node.broker().commands().administer(List.of(commands));
         node.settle();
         done.join();
     }

@@ -48,7 +48,7 @@ class TraceTest {
                         FieldTable.EMPTY,
                         node.broker().operator()))) {
             loop.run(() -> node.broker()
-                    .submit(
+                    .commands().submit(
                             loop,
                             command,
                             "",

@@ -102,7 +102,7 @@ class UnsignedFieldsTest {
         talk.say(FrameClient.publisher(1, address));
         talk.publish(1, Conversation.message("x".repeat(1_000)));
         assertThat(talk.received()).isEmpty();
-        assertThat(talk.node.broker().drops().total(DropReason.REPLY_UNDELIVERABLE))
+        assertThat(talk.node.broker().counters().drops().total(DropReason.REPLY_UNDELIVERABLE))
                 .isEqualTo(1);
         Conversation.expect(
                 talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "max-message-size 500");

@@ -2,7 +2,7 @@ package io.jumpmq.store.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.DamagedMessage;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import org.junit.jupiter.api.Test;
 
 class QuarantineTest {

@@ -1,4 +1,4 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
@@ -45,16 +45,6 @@ public final class Publisher {
         this(catalog, drops, vhost, loop, () -> null);
     }
 
-    /** With a broker's catalog and counters. */
-    public Publisher(Broker broker, VirtualHost vhost, Loop loop) {
-        this(broker, vhost, loop, () -> null);
-    }
-
-    /** With a broker's catalog and counters. */
-    public Publisher(Broker broker, VirtualHost vhost, Loop loop, Watcher watcher) {
-        this(broker.catalog(), broker.counters().drops(), vhost, loop, watcher);
-    }
-
     /** One whose messages are followed. */
     public Publisher(Catalog catalog, DropCounters drops, VirtualHost vhost, Loop loop, Watcher watcher) {
         this.catalog = catalog;
@@ -87,7 +77,7 @@ public final class Publisher {
     }
 
     /** As {@link #route}, for a message that nobody waits for: {@link VirtualHost#routeOrDrop}. */
-    QueuePort[] routeOrDrop(ExchangeRecord exchange, Message message) {
+    public QueuePort[] routeOrDrop(ExchangeRecord exchange, Message message) {
         vhost.routeOrDrop(exchange, message, routing);
         return found();
     }

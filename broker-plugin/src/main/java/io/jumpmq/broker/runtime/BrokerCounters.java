@@ -1,4 +1,4 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.metrics.ChannelCounters;
@@ -17,7 +17,7 @@ public final class BrokerCounters {
     private final List<SocketCounters> sockets;
     private final List<DeathCounters> deaths;
 
-    BrokerCounters(List<Loop> loops, DropCounters drops) {
+    public BrokerCounters(List<Loop> loops, DropCounters drops) {
         this.drops = drops;
         this.channels = loops.stream().map(loop -> ChannelCounters.ofLoop()).toList();
         this.sockets = loops.stream().map(loop -> SocketCounters.ofLoop()).toList();

@@ -1,4 +1,4 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.catalog;
 
 /** A recorded change of the catalog cannot be made again. */
 public final class RecoveryException extends RuntimeException {

@@ -1,4 +1,4 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;

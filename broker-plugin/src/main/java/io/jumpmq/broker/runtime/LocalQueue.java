@@ -1,7 +1,7 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.DeathCounters.Strategy;
-import io.jumpmq.broker.PendingGets.Get;
+import io.jumpmq.broker.runtime.DeathCounters.Strategy;
+import io.jumpmq.broker.runtime.PendingGets.Get;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;

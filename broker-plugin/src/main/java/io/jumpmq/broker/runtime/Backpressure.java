@@ -1,4 +1,4 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.flow.MemoryBudget;
@@ -25,7 +25,7 @@ public final class Backpressure {
     private final long maxWaitingBytes;
     private final List<Throttle> throttles;
 
-    Backpressure(List<Loop> loops, MemoryBudget memory, MessageStore store) {
+    public Backpressure(List<Loop> loops, MemoryBudget memory, MessageStore store) {
         this.loops = loops;
         this.memory = memory;
         this.store = store;
@@ -56,7 +56,7 @@ public final class Backpressure {
     }
 
     /** Why a queue's node, this one or another, can take no more; null: it can. */
-    @Nullable HomeCongestion congestionAt(QueuePort queue) {
+    public @Nullable HomeCongestion congestionAt(QueuePort queue) {
         if (!queue.isHere()) {
             return queue.congestion();
         }

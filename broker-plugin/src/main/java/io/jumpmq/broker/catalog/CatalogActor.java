@@ -1,17 +1,6 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.AwaitArgument.Scope;
-import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.CatalogLog;
-import io.jumpmq.broker.catalog.CatalogObserver;
-import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.InapplicableException;
-import io.jumpmq.broker.catalog.QueueMove;
-import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.QueueSite;
-import io.jumpmq.broker.catalog.RefusedCommandException;
-import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.AwaitArgument.Scope;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.node.Incarnation;
@@ -51,7 +40,7 @@ public final class CatalogActor implements CatalogLog.Machine {
     /** Changes are being made; when it stays so, the catalog is half changed, and nothing may build on it. */
     private boolean applying;
 
-    CatalogActor(Loop loop, Incarnation node, Iterable<ExchangeType> types, CatalogObserver observer, CatalogLog log) {
+    public CatalogActor(Loop loop, Incarnation node, Iterable<ExchangeType> types, CatalogObserver observer, CatalogLog log) {
         this.loop = loop;
         this.node = node;
         this.types = types;
@@ -183,7 +172,7 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /** Reports that this node has done its part in a queue's move. */
-    void stepMove(Loop from, QueueRecord queue, QueueMove.Step step, Receiver<CatalogLog.Outcome> answer) {
+    public void stepMove(Loop from, QueueRecord queue, QueueMove.Step step, Receiver<CatalogLog.Outcome> answer) {
         submit(
                 from,
                 new Command.StepMove(queue.vhost(), queue.name(), queue.site().id(), step, node),

@@ -1,4 +1,4 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.runtime;
 
 /**
  * A message that its store cannot read any more.

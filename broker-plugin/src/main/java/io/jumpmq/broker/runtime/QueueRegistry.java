@@ -1,5 +1,6 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.catalog.CatalogActor;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.flow.MemoryBudget;
@@ -53,7 +54,7 @@ public final class QueueRegistry {
     // Catalog changes, on the catalog's loop.
 
     /** Returns the port of a queue's messages at one of its sites, and starts the queue if that site is here. */
-    QueuePort open(QueueRecord queue, QueueSite site) {
+    public QueuePort open(QueueRecord queue, QueueSite site) {
         QueuePort port = placement.place(queue, site, () -> runHere(queue, site));
         newestQueue = Math.max(newestQueue, site.id()); // Last, so that a thread that sees the id finds the queue.
         return port;
@@ -69,14 +70,14 @@ public final class QueueRegistry {
     }
 
     /** A queue has another home, or its move has advanced. */
-    QueuePort placed(QueueRecord queue) {
+    public QueuePort placed(QueueRecord queue) {
         MovedQueue moved =
                 queue.port() instanceof MovedQueue known ? known : new MovedQueue(context, queue, queue.port());
         moved.follow();
         return moved;
     }
 
-    void deleted(QueueRecord queue) {
+    public void deleted(QueueRecord queue) {
         if (queue.port() instanceof MovedQueue moved) {
             moved.deleted(context.commands().loop());
         } else {

@@ -1,4 +1,4 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.message.Message;

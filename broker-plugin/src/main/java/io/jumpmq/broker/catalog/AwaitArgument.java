@@ -1,6 +1,5 @@
-package io.jumpmq.broker;
+package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
