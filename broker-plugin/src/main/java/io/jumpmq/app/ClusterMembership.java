@@ -1,7 +1,6 @@
 package io.jumpmq.app;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
@@ -11,6 +10,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.cluster.ClusterNode;
 import io.jumpmq.cluster.EngineCodec;
 import io.jumpmq.cluster.link.DeferredLinks;

@@ -1,12 +1,10 @@
 package io.jumpmq.app;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.runtime.MessageStore;
-import io.jumpmq.broker.runtime.QueuePlacement;
-import io.jumpmq.broker.catalog.RecoveryException;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.RecoveryException;
 import io.jumpmq.broker.catalog.VolatileCatalogLog;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
@@ -16,6 +14,8 @@ import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.runtime.MessageStore;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.management.api.ReplicationLog;
 import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.management.metrics.AlarmLog;

@@ -1,12 +1,7 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.runtime.QueueRegistry;
-import io.jumpmq.broker.runtime.Backpressure;
-import io.jumpmq.broker.catalog.CatalogActor;
-import io.jumpmq.broker.runtime.QueuePlacement;
-import io.jumpmq.broker.runtime.BrokerCounters;
-import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogActor;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
@@ -21,6 +16,11 @@ import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.runtime.Backpressure;
+import io.jumpmq.broker.runtime.BrokerCounters;
+import io.jumpmq.broker.runtime.MessageStore;
+import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.broker.runtime.QueueRegistry;
 import io.jumpmq.plugin.ExchangeType;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

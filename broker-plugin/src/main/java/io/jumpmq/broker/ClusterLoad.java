@@ -1,9 +1,9 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.security.User;
 import io.jumpmq.security.UserLimits;
 import java.util.Map;

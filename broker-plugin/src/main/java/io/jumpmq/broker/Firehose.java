@@ -1,6 +1,5 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.runtime.Publisher;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
@@ -9,6 +8,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;

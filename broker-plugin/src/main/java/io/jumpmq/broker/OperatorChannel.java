@@ -1,6 +1,5 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -18,6 +17,7 @@ import io.jumpmq.broker.queue.QueueReply.Answered;
 import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.broker.queue.QueueUnreachableException;
 import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;

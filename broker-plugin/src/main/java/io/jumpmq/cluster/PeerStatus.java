@@ -91,7 +91,10 @@ final class PeerStatus implements AppliedWaits.Members {
     }
 
     private Peers.Status ownStatus() {
-        return new Peers.Status(log.appliedIndex(), ownAlarm(), broker == null ? Load.NONE : broker.clusterLoad().local());
+        return new Peers.Status(
+                log.appliedIndex(),
+                ownAlarm(),
+                broker == null ? Load.NONE : broker.clusterLoad().local());
     }
 
     void received(Incarnation node, Peers.Status status) {
@@ -125,11 +128,12 @@ final class PeerStatus implements AppliedWaits.Members {
         }
         reports.keySet().retainAll(others);
         if (broker != null) {
-            broker.clusterLoad().countOthers(reports.entrySet().stream()
-                    .filter(report -> peers.isReachable(report.getKey()))
-                    .collect(Collectors.toMap(
-                            Map.Entry::getKey,
-                            report -> report.getValue().status.load())));
+            broker.clusterLoad()
+                    .countOthers(reports.entrySet().stream()
+                            .filter(report -> peers.isReachable(report.getKey()))
+                            .collect(Collectors.toMap(
+                                    Map.Entry::getKey,
+                                    report -> report.getValue().status.load())));
         }
     }
 

@@ -1,6 +1,5 @@
 package io.jumpmq.session;
 
-import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.Delivery;
@@ -8,6 +7,7 @@ import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.runtime.Publisher;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

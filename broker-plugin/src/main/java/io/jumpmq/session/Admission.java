@@ -79,6 +79,8 @@ public record Admission(ConnectionContext context, User user, VirtualHost vhost)
     public void leave(Receiver<CatalogLog.Outcome> then) {
         context.broker().clusterLoad().vhostConnections().subtract(vhost.name(), 1);
         context.broker().clusterLoad().userConnections().subtract(user.name(), 1);
-        context.broker().commands().submit(context.loop(), new Command.ReleaseConnection(context.id()), user.name(), false, then);
+        context.broker()
+                .commands()
+                .submit(context.loop(), new Command.ReleaseConnection(context.id()), user.name(), false, then);
     }
 }

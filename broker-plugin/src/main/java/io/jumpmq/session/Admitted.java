@@ -2,9 +2,9 @@ package io.jumpmq.session;
 
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.Firehose;
-import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.User;
 
@@ -20,7 +20,8 @@ public abstract class Admitted implements Stage {
         this.admission = admission;
         this.flow = new PublisherFlow(connection.context(), connection.memory(), this::onAlarm);
         this.ackBarrier = new AckBarrier(
-                connection.context().loop(), connection.context().broker().counters().deferredSettlements());
+                connection.context().loop(),
+                connection.context().broker().counters().deferredSettlements());
     }
 
     /** Told why when an alarm begins that has it wait, and nothing when that ends. Not all protocols have a word for it. */
@@ -59,7 +60,12 @@ public abstract class Admitted implements Stage {
 
     /** A publisher for one of its channels or links. */
     public final Publisher newPublisher() {
-        return new Publisher(context().broker().catalog(), context().broker().counters().drops(), vhost(), context().loop(), ackBarrier);
+        return new Publisher(
+                context().broker().catalog(),
+                context().broker().counters().drops(),
+                vhost(),
+                context().loop(),
+                ackBarrier);
     }
 
     /** Counts a delivery with automatic acknowledgement that could not be written to the client. */

@@ -161,7 +161,10 @@ public final class PublisherFlow {
         long throttleMillis = 0;
         if (throttledBytes > 0) {
             throttledMillis = context.loop().nowMillis();
-            throttleMillis = context.broker().backpressure().throttle(context.loop()).pauseMillis(throttledBytes, throttledMillis);
+            throttleMillis = context.broker()
+                    .backpressure()
+                    .throttle(context.loop())
+                    .pauseMillis(throttledBytes, throttledMillis);
             throttledBytes = 0;
         }
         boolean isBusy = publishesHere && congestion == Congestion.BUSY;

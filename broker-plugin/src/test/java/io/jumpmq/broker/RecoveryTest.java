@@ -1,17 +1,17 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.catalog.RecoveryException;
-import io.jumpmq.broker.runtime.MessageStore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.RecoveryException;
 import io.jumpmq.broker.catalog.VolatileCatalogLog;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.value.FieldTable;
@@ -50,7 +50,8 @@ class RecoveryTest {
                         new MemoryBudget(Long.MAX_VALUE, Long.MAX_VALUE, () -> {}),
                         new VolatileCatalogLog(),
                         MessageStore.VOLATILE)
-                .commands().recover(changes, 0);
+                .commands()
+                .recover(changes, 0);
     }
 
     private static List<Change> ringOf(int queues) {

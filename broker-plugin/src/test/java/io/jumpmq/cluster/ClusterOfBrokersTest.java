@@ -51,8 +51,9 @@ class ClusterOfBrokersTest {
     @BeforeEach
     void comeTogether() {
         Broker broker = first.broker().broker();
-        await(broker.commands().administer(List.of(new Command.DeclareExchange(
-                "/", "ring", "x-consistent-hash", true, false, false, FieldTable.EMPTY, broker.operator()))));
+        await(broker.commands()
+                .administer(List.of(new Command.DeclareExchange(
+                        "/", "ring", "x-consistent-hash", true, false, false, FieldTable.EMPTY, broker.operator()))));
         await(declare(first, "q1", FieldTable.EMPTY));
         cluster.await(
                 "three have votes",
@@ -68,20 +69,22 @@ class ClusterOfBrokersTest {
 
     private static CompletableFuture<List<Change>> declare(ClusteredNode node, String queue, FieldTable arguments) {
         Broker broker = node.broker().broker();
-        return broker.commands().administer(
-                List.of(new Command.DeclareQueue("/", queue, true, false, false, arguments, broker.operator())));
+        return broker.commands()
+                .administer(List.of(
+                        new Command.DeclareQueue("/", queue, true, false, false, arguments, broker.operator())));
     }
 
     private static CompletableFuture<List<Change>> bind(ClusteredNode node, String queue, int weight) {
         Broker broker = node.broker().broker();
-        return broker.commands().administer(List.of(new Command.Bind(
-                "/",
-                "ring",
-                DestinationKind.QUEUE,
-                queue,
-                Integer.toString(weight),
-                FieldTable.EMPTY,
-                broker.operator())));
+        return broker.commands()
+                .administer(List.of(new Command.Bind(
+                        "/",
+                        "ring",
+                        DestinationKind.QUEUE,
+                        queue,
+                        Integer.toString(weight),
+                        FieldTable.EMPTY,
+                        broker.operator())));
     }
 
     private static @Nullable QueueRecord queue(ClusteredNode node, String name) {
@@ -148,7 +151,9 @@ class ClusterOfBrokersTest {
                         "/", "ring", "topic", true, false, false, FieldTable.EMPTY, broker.operator()),
                 new Command.DeleteExchange("/", "ring", false));
         second.broker()
-                .execute(loop, () -> loop.run(() -> broker.commands().submitEach(loop, commands, "", true, answer::complete)));
+                .execute(
+                        loop,
+                        () -> loop.run(() -> broker.commands().submitEach(loop, commands, "", true, answer::complete)));
         await(answer);
         assertThat(answer.join()).hasSize(2);
         second.crash();

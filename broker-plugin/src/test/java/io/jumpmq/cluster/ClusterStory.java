@@ -274,8 +274,8 @@ final class ClusterStory extends Story {
         node.broker()
                 .execute(
                         loop,
-                        () -> loop.run(() -> broker.commands().submitEach(
-                                loop, commands, mark, true, outcomes -> tell(commands, outcomes, answer))));
+                        () -> loop.run(() -> broker.commands()
+                                .submitEach(loop, commands, mark, true, outcomes -> tell(commands, outcomes, answer))));
         add(node, mark, answer);
     }
 

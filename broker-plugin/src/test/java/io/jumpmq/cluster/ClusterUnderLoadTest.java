@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
@@ -245,7 +245,11 @@ class ClusterUnderLoadTest {
     /** Where a node sends a key. */
     private static String queueOf(String key, ClusteredNode node) {
         VirtualHost vhost = node.broker().vhost();
-        Publisher publisher = new Publisher(node.broker().broker().catalog(), node.broker().broker().counters().drops(), vhost, node.broker().loops().get(0));
+        Publisher publisher = new Publisher(
+                node.broker().broker().catalog(),
+                node.broker().broker().counters().drops(),
+                vhost,
+                node.broker().loops().get(0));
         Message message = new Message(
                 "ring", key.getBytes(UTF_8), BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
         return Publisher.names(publisher.route(vhost.requireExchange("ring"), message))

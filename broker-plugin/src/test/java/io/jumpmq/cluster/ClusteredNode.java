@@ -1,6 +1,5 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.cluster.Cluster;
@@ -8,6 +7,7 @@ import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.SimulatedLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;

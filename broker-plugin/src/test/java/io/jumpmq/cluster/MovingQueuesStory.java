@@ -65,7 +65,8 @@ final class MovingQueuesStory extends Story {
             ClusteredNode home = cluster.nodes().get(i);
             var declared = home.broker()
                     .broker()
-                    .commands().administer(List.of(new Command.DeclareQueue(
+                    .commands()
+                    .administer(List.of(new Command.DeclareQueue(
                             "/",
                             "q" + i,
                             true,

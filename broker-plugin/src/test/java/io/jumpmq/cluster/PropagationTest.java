@@ -52,7 +52,9 @@ class PropagationTest {
         Loop loop = broker.loops().get(0);
         Command command = declaration(node, queue, FieldTable.EMPTY);
         node.broker()
-                .execute(loop, () -> loop.run(() -> broker.commands().submit(loop, command, "guest", true, answer::complete)));
+                .execute(
+                        loop,
+                        () -> loop.run(() -> broker.commands().submit(loop, command, "guest", true, answer::complete)));
         return answer;
     }
 
@@ -66,7 +68,9 @@ class PropagationTest {
                 .toList();
         node.broker()
                 .execute(
-                        loop, () -> loop.run(() -> broker.commands().submitEach(loop, commands, "guest", true, answer::complete)));
+                        loop,
+                        () -> loop.run(
+                                () -> broker.commands().submitEach(loop, commands, "guest", true, answer::complete)));
         return answer;
     }
 

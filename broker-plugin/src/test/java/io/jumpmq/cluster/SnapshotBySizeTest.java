@@ -41,7 +41,8 @@ class SnapshotBySizeTest {
     private void appendLargeEntry(ClusteredNode node) {
         await(node.broker()
                 .broker()
-                .commands().administer(List.of(
+                .commands()
+                .administer(List.of(
                         new Command.SetGlobalParameter("large", "x".repeat(LARGE_BYTES)),
                         new Command.ClearGlobalParameter("large"))));
     }

@@ -2,11 +2,11 @@ package io.jumpmq.session;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.runtime.Publisher;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Objects;
@@ -83,7 +83,8 @@ public final class PingProtocol implements Protocol {
                     queue.getBytes(US_ASCII),
                     PingFormat.ofClients(context.name()),
                     PingFormat.body(text.getBytes(US_ASCII)));
-            Publisher publisher = new Publisher(context.broker().catalog(), context.broker().counters().drops(), vhost, context.loop());
+            Publisher publisher = new Publisher(
+                    context.broker().catalog(), context.broker().counters().drops(), vhost, context.loop());
             QueuePort[] queues = publisher.route(vhost.requireExchange(VirtualHost.DEFAULT_EXCHANGE), message);
             publisher.send(message, queues);
             return queues.length;

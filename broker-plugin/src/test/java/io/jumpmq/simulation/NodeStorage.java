@@ -1,12 +1,12 @@
 package io.jumpmq.simulation;
 
-import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.VolatileCatalogLog;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.broker.runtime.MessageStore;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -132,7 +132,8 @@ final class NodesStory extends Story {
         if (node.vhost().queue(queue(0)) == null) {
             for (int home = 0; home < NODES; home++) {
                 var declared = node.broker()
-                        .commands().administer(List.of(new Command.DeclareQueue(
+                        .commands()
+                        .administer(List.of(new Command.DeclareQueue(
                                 SimulatedNode.VHOST,
                                 queue(home),
                                 true,

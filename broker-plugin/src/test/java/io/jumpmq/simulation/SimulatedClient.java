@@ -116,7 +116,8 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
 
     /** Whether it would wait if it published now. */
     public boolean mustWait() {
-        return machine.pauseMillis() > 0 || !node.broker().backpressure().alarms().isEmpty();
+        return machine.pauseMillis() > 0
+                || !node.broker().backpressure().alarms().isEmpty();
     }
 
     /** Whether the broker looks at nothing more of what it has sent, because it has published during an alarm. */

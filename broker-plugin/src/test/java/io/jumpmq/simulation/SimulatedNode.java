@@ -1,12 +1,12 @@
 package io.jumpmq.simulation;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
@@ -83,10 +83,11 @@ public final class SimulatedNode {
         catalogLoop.run(() -> {
             broker.commands().recover(storage.recovered(), storage.highestQueue());
             if (broker.catalog().vhosts().isEmpty()) {
-                broker.commands().prepare(List.of(
-                        new Command.CreateVhost(VHOST, "", Set.of()),
-                        new Command.PutUser("guest", PasswordHash.of("guest", new byte[4]), Set.of()),
-                        new Command.SetPermission(VHOST, "guest", Permission.ALL)));
+                broker.commands()
+                        .prepare(List.of(
+                                new Command.CreateVhost(VHOST, "", Set.of()),
+                                new Command.PutUser("guest", PasswordHash.of("guest", new byte[4]), Set.of()),
+                                new Command.SetPermission(VHOST, "guest", Permission.ALL)));
             }
             catalog.addAll(broker.commands().snapshot());
         });

@@ -34,7 +34,8 @@ class AnnotatedMessageTest {
     AnnotatedMessageTest() throws Exception {
         node = start();
         var declared = node.broker()
-                .commands().administer(List.of(new Command.DeclareQueue(
+                .commands()
+                .administer(List.of(new Command.DeclareQueue(
                         SimulatedNode.VHOST,
                         "q",
                         true,

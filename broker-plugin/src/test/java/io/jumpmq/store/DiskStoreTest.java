@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.flow.Congestion;
@@ -24,6 +23,7 @@ import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueueOutput;
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.UnusedReason;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.metrics.StoreFigures;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.catalog.JournalRecorder;
@@ -509,8 +509,8 @@ class DiskStoreTest {
         Subject subject =
                 new Subject(disk, new StoreSettings(SEGMENT, Duration.ZERO, 0, 1 << 20, StoreSettings.OnDamage.STOP));
         assertThat(subject.take(5)).containsExactly("0", "1", "2", "3", "4");
-        await().untilAsserted(
-                        () -> assertThat(subject.ask(MessageQueue::figures).stopped()).isTrue());
+        await().untilAsserted(() ->
+                assertThat(subject.ask(MessageQueue::figures).stopped()).isTrue());
         assertThat(subject.<Boolean>ask(core -> core.awaitsLoad(loop.nowMillis())))
                 .as("who fetches is answered, with nothing")
                 .isFalse();

@@ -105,7 +105,9 @@ class FullDiskTest {
         assertThat(refused).hasMessageContaining("disk is full").hasMessageContaining("deletions are still allowed");
         assertThat(declared).hasSizeGreaterThan(20);
         node.advance(2_000);
-        assertThat(node.broker().backpressure().congestion()).as("publishers wait").isEqualTo(Congestion.DISK);
+        assertThat(node.broker().backpressure().congestion())
+                .as("publishers wait")
+                .isEqualTo(Congestion.DISK);
 
         SimulatedNode again = start(catalogDisk.kill(), messageDisk.kill());
         assertThat(queues(again)).as("what was answered is recorded").isEqualTo(queues(node));
@@ -125,7 +127,9 @@ class FullDiskTest {
         for (int i = 0; i < 200 && node.broker().backpressure().congestion() != Congestion.NONE; i++) {
             node.advance(1_000);
         }
-        assertThat(node.broker().backpressure().congestion()).as("there is room again").isEqualTo(Congestion.NONE);
+        assertThat(node.broker().backpressure().congestion())
+                .as("there is room again")
+                .isEqualTo(Congestion.NONE);
         assertThat(refusal(node, declare("later"))).isNull();
     }
 
@@ -141,7 +145,8 @@ class FullDiskTest {
         assertThat(done).isCompleted();
         catalogDisk.room(0);
         CompletableFuture<?> more = node.broker()
-                .commands().administer(many.stream()
+                .commands()
+                .administer(many.stream()
                         .map(command -> declare("more" + ((Command.DeclareQueue) command).name()))
                         .toList());
         node.settle();

@@ -53,7 +53,8 @@ class KeptDeadLetterTest {
 
     private void declare(String name, Map<String, ?> arguments) {
         done(node.broker()
-                .commands().administer(List.of(new Command.DeclareQueue(
+                .commands()
+                .administer(List.of(new Command.DeclareQueue(
                         SimulatedNode.VHOST, name, true, false, false, FieldTable.of(arguments), TestIds.CLIENT))));
     }
 

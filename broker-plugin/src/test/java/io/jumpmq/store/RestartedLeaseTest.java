@@ -36,7 +36,8 @@ class RestartedLeaseTest {
     void aQueueThatNobodyTouchesAfterARestartExpires() throws Exception {
         SimulatedNode first = start(1_000_000);
         CompletableFuture<?> declared = first.broker()
-                .commands().administer(List.of(new Command.DeclareQueue(
+                .commands()
+                .administer(List.of(new Command.DeclareQueue(
                         SimulatedNode.VHOST,
                         "q",
                         true,

@@ -1,11 +1,11 @@
 package io.jumpmq.store;
 
-import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedNode;

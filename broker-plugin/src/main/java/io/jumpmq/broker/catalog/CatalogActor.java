@@ -40,7 +40,8 @@ public final class CatalogActor implements CatalogLog.Machine {
     /** Changes are being made; when it stays so, the catalog is half changed, and nothing may build on it. */
     private boolean applying;
 
-    public CatalogActor(Loop loop, Incarnation node, Iterable<ExchangeType> types, CatalogObserver observer, CatalogLog log) {
+    public CatalogActor(
+            Loop loop, Incarnation node, Iterable<ExchangeType> types, CatalogObserver observer, CatalogLog log) {
         this.loop = loop;
         this.node = node;
         this.types = types;

@@ -191,11 +191,12 @@ final class Backlog {
 
     /** The log has these messages from before a restart. */
     void recover(LogListener.Recovered found) {
+        lowest.seen = Math.min(found.seen(), found.last());
         for (LogListener.Group group : found.ready()) {
             if (group.count() > 0) {
                 PagedSequence sequence = sequenceOf(group.priority());
                 sequence.recover(found.first(), found.last(), group.count(), group.bytes());
-                sequence.seen = Math.min(found.seen(), found.last());
+                sequence.seen = lowest.seen;
             }
         }
         // The head's expiry must be known. One message is enough: there may be thousands of queues.

@@ -131,7 +131,7 @@ public final class MessageQueue {
             ready.append(entry);
             dropOverflow();
             dropExpired(nowMillis);
-            readAhead();
+            readAhead(false);
         }
     }
 
@@ -777,14 +777,16 @@ public final class MessageQueue {
 
     /** Delivers what is ready to whoever has room, until there is nothing more to deliver or nobody more with room. */
     private void deliverReady(long nowMillis) {
+        boolean hasDelivered = false;
         for (QueueEntry head = headToDeliver(nowMillis); head != null; head = headToDeliver(nowMillis)) {
             QueueConsumer consumer = consumers.next(head);
             if (consumer == null) {
                 break;
             }
             deliver(consumer, ready.take());
+            hasDelivered = true;
         }
-        readAhead();
+        readAhead(hasDelivered);
         consumers.endDrains(ready.next().isHeadComing());
     }
 
@@ -860,8 +862,12 @@ public final class MessageQueue {
         return ready.next().isHeadComing();
     }
 
-    private void readAhead() {
-        if (storage.pagedOut() > 0 && consumers.count() > 0 && ready.next().isRunningLow()) {
+    /** Loads the head for consumers, and more only while they take messages: otherwise loading and paging out could alternate forever. */
+    private void readAhead(boolean hasDelivered) {
+        if (storage.pagedOut() > 0
+                && consumers.count() > 0
+                && ready.next().isRunningLow()
+                && (hasDelivered || ready.head() == null)) {
             load(ready.next(), true);
         }
     }

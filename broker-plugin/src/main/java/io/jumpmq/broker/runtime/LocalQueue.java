@@ -1,7 +1,5 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.runtime.DeathCounters.Strategy;
-import io.jumpmq.broker.runtime.PendingGets.Get;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -33,6 +31,8 @@ import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.broker.queue.UnusedReason;
 import io.jumpmq.broker.queue.WriteBehindLog;
+import io.jumpmq.broker.runtime.DeathCounters.Strategy;
+import io.jumpmq.broker.runtime.PendingGets.Get;
 import io.jumpmq.metrics.DropReason;
 import java.util.List;
 import java.util.Map;

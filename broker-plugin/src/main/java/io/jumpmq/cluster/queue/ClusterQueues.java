@@ -1,7 +1,6 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.loop.Loop;
@@ -13,6 +12,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.metrics.DropCounters;

@@ -203,7 +203,8 @@ final class QueueHost implements LaneHandler {
             if (known == null) {
                 return new UnreachableQueue(
                         "a deleted or moved queue",
-                        () -> broker.counters().drops()
+                        () -> broker.counters()
+                                .drops()
                                 .count(DropReason.QUEUE_DELETED, "a queue that another node still routed to", 1));
             }
             queues.put(id, known);

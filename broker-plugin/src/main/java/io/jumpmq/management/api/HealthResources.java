@@ -1,6 +1,5 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.broker.Load;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
@@ -12,6 +11,7 @@ import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;

@@ -1,10 +1,10 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueueLag;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.Node;
 import java.util.List;

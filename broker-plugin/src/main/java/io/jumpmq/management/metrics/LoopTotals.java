@@ -1,8 +1,8 @@
 package io.jumpmq.management.metrics;
 
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.runtime.BrokerCounters;
 import io.jumpmq.broker.runtime.DeathCounters;
-import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DeliveryCounters;
 import io.jumpmq.metrics.SocketCounters;

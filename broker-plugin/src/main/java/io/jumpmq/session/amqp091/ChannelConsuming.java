@@ -353,7 +353,8 @@ final class ChannelConsuming {
             connection
                     .context()
                     .broker()
-                    .counters().drops()
+                    .counters()
+                    .drops()
                     .count(DropReason.REPLY_UNDELIVERABLE, connection.context().name(), 1);
             return;
         }

@@ -203,7 +203,8 @@ final class ChannelTopology {
         Runnable again = () -> connection
                 .context()
                 .broker()
-                .commands().submit(
+                .commands()
+                .submit(
                         channel.loop(),
                         command,
                         connection.user().name(),

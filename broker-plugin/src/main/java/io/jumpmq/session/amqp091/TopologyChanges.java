@@ -111,7 +111,8 @@ final class TopologyChanges {
             connection
                     .context()
                     .broker()
-                    .commands().submitEach(
+                    .commands()
+                    .submitEach(
                             connection.context().loop(),
                             changes.stream().map(change -> change.command).toList(),
                             connection.user().name(),

@@ -130,7 +130,8 @@ final class ManagementBindings {
     private void find(Ends ends, ManagementAnswer answer, Consumer<List<Change.BindingAdded>> then) {
         node.context()
                 .broker()
-                .commands().look(
+                .commands()
+                .look(
                         node.context().loop(),
                         catalog -> catalog.bindings(node.vhost()).stream()
                                 .filter(ends::isOf)

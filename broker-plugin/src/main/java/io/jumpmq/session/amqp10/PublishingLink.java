@@ -3,7 +3,6 @@ package io.jumpmq.session.amqp10;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.Authorization;
-import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
@@ -13,6 +12,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.security.User;

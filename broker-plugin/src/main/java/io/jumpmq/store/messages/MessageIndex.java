@@ -1,8 +1,8 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.broker.queue.LogListener.Recovered;
 import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;

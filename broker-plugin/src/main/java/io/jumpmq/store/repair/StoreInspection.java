@@ -1,7 +1,7 @@
 package io.jumpmq.store.repair;
 
-import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.StoreDisks;
 import io.jumpmq.store.StoreRecovery;
 import io.jumpmq.store.catalog.CatalogJournal;

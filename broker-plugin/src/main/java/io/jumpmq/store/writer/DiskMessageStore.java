@@ -1,13 +1,13 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.runtime.DamagedMessage;
-import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.LogListener.Recovered;
 import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.broker.runtime.DamagedMessage;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.metrics.DiskCounters;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.metrics.StoreFigures;

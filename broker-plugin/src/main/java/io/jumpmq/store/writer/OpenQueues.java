@@ -1,7 +1,7 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

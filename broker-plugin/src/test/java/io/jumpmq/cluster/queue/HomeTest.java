@@ -38,7 +38,8 @@ class HomeTest {
 
     HomeTest() throws IOException {
         node.broker()
-                .commands().prepare(List.of(new Command.DeclareQueue(
+                .commands()
+                .prepare(List.of(new Command.DeclareQueue(
                         SimulatedNode.VHOST, "q", false, false, false, FieldTable.EMPTY, TestIds.OPERATOR)));
         queue = new RemoteQueue(node.vhost().requireQueue("q"), 1, home);
         home.add(queue);

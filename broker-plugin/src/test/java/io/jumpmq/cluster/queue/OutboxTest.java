@@ -175,7 +175,8 @@ class OutboxTest {
 
     private long declare() {
         node.broker()
-                .commands().prepare(List.of(new Command.DeclareQueue(
+                .commands()
+                .prepare(List.of(new Command.DeclareQueue(
                         SimulatedNode.VHOST, "q", false, false, false, FieldTable.EMPTY, TestIds.OPERATOR)));
         return node.vhost().requireQueue("q").id();
     }

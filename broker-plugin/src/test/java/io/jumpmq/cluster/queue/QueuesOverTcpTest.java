@@ -6,7 +6,6 @@ import static org.awaitility.Durations.ONE_MINUTE;
 
 import io.jumpmq.app.ClusterSockets;
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.VolatileCatalogLog;
 import io.jumpmq.broker.cluster.Member;
@@ -24,6 +23,7 @@ import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.cluster.link.LocalNode;
 import io.jumpmq.cluster.link.NettyLinks;
@@ -99,7 +99,8 @@ class QueuesOverTcpTest {
         }
 
         QueuePort queue(Incarnation home) {
-            broker.commands().administer(List.of(
+            broker.commands()
+                    .administer(List.of(
                             new Command.CreateVhost(VHOST, "", Set.of()),
                             new Command.DeclareQueue(
                                     VHOST, "q", false, false, false, FieldTable.EMPTY, home.operator())))

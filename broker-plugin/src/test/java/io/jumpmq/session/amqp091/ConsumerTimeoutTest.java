@@ -151,7 +151,8 @@ class ConsumerTimeoutTest {
         heard(client, ConsumerTimeoutTest::consume);
         publish(1);
         CompletableFuture<?> set = broker.broker()
-                .commands().administer(List.of(new Command.SetPolicy(
+                .commands()
+                .administer(List.of(new Command.SetPolicy(
                         SteppedBroker.VHOST,
                         Policy.of("p", "", Policy.Target.QUEUES, 0, Map.of("consumer-timeout", 5_000), false))));
         broker.settle();

@@ -48,8 +48,8 @@ class PipeliningTest {
         client.receive(ByteBufUtil.getBytes(first));
         long id = Objects.requireNonNull(broker.vhost().queue("q")).id();
         // In the catalog's turn that finds the queue there, before the client's loop hears of it.
-        broker.execute(
-                () -> broker.broker().commands().administer(List.of(new Command.DeleteQueue(SteppedBroker.VHOST, "q", id))));
+        broker.execute(() ->
+                broker.broker().commands().administer(List.of(new Command.DeleteQueue(SteppedBroker.VHOST, "q", id))));
         ByteBuf second = Unpooled.buffer();
         write(second, 1, declare("q"));
         write(second, 1, new Method.BasicQos(0, 1, false));

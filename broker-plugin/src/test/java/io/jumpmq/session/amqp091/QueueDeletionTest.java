@@ -198,7 +198,8 @@ class QueueDeletionTest {
         other.play(publish("routing-key=unknown") + "< 1 basic.ack delivery-tag=1");
         log.isCutOff = true;
         other.play(publish("routing-key=unknown") + "< 1 basic.nack delivery-tag=2");
-        assertThat(broker.broker().counters().drops().total(DropReason.UNROUTABLE)).isEqualTo(1);
+        assertThat(broker.broker().counters().drops().total(DropReason.UNROUTABLE))
+                .isEqualTo(1);
         other.play(publish("routing-key=unknown mandatory=true") + content("basic.return")
                 + "< 1 basic.ack delivery-tag=3");
     }

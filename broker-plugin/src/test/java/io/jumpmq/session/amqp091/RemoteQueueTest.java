@@ -206,7 +206,10 @@ class RemoteQueueTest {
     }
 
     private LinkFigures link() {
-        return near.broker().queues().placement().link(nodes.far.broker().incarnation().node());
+        return near.broker()
+                .queues()
+                .placement()
+                .link(nodes.far.broker().incarnation().node());
     }
 
     @Test

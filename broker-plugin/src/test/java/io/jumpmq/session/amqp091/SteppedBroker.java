@@ -1,12 +1,12 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.simulation.NodeStorage;

@@ -75,7 +75,8 @@ final class TwoNodes {
     /** Has one of them know of a queue, whatever the other does. */
     void apply(String queue, SteppedBroker home, SteppedBroker node) {
         node.broker()
-                .commands().prepare(List.of(new Command.DeclareQueue(
+                .commands()
+                .prepare(List.of(new Command.DeclareQueue(
                         SteppedBroker.VHOST,
                         queue,
                         false,
@@ -88,7 +89,8 @@ final class TwoNodes {
     /** Has one of them hear that a queue was deleted, whatever the other does. */
     void delete(String queue, SteppedBroker node) {
         node.broker()
-                .commands().prepare(List.of(new Command.DeleteQueue(
+                .commands()
+                .prepare(List.of(new Command.DeleteQueue(
                         SteppedBroker.VHOST,
                         queue,
                         node.vhost().requireQueue(queue).id())));

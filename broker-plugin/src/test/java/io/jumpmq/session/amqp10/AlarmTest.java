@@ -2,10 +2,10 @@ package io.jumpmq.session.amqp10;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.security.Permission;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;

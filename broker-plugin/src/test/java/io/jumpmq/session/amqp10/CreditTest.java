@@ -3,11 +3,11 @@ package io.jumpmq.session.amqp10;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
@@ -88,7 +88,8 @@ class CreditTest {
             }
             node.settle();
             hear();
-            publisher = new Publisher(node.broker().catalog(), node.broker().counters().drops(), node.vhost(), loop());
+            publisher = new Publisher(
+                    node.broker().catalog(), node.broker().counters().drops(), node.vhost(), loop());
         }
 
         Loop loop() {

@@ -105,7 +105,8 @@ class EchoTest {
     @Test
     void ofALinkThatHasEndedOnlyTheSession() {
         long id = node.vhost().requireQueue(QUEUE).id();
-        var deleted = node.broker().commands().administer(List.of(new Command.DeleteQueue(SimulatedNode.VHOST, QUEUE, id)));
+        var deleted =
+                node.broker().commands().administer(List.of(new Command.DeleteQueue(SimulatedNode.VHOST, QUEUE, id)));
         node.settle();
         deleted.join();
         client.hear(Detach.class);

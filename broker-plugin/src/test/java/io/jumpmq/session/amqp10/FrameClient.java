@@ -2,10 +2,10 @@ package io.jumpmq.session.amqp10;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.security.Peer;
 import io.jumpmq.session.Connection;
 import io.jumpmq.session.ConnectionContext;

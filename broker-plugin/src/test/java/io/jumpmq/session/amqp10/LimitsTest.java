@@ -98,7 +98,8 @@ class LimitsTest {
     @Test
     void aUserMayHaveFewerSessions() {
         var limited = node.broker()
-                .commands().administer(List.of(
+                .commands()
+                .administer(List.of(
                         new Command.SetUserLimits("guest", new UserLimits(OptionalInt.empty(), OptionalInt.of(1)))));
         node.settle();
         limited.join();
@@ -201,7 +202,8 @@ class LimitsTest {
     @Test
     void aConnectionMoreThanAUserMayHaveIsRefused() {
         var limited = node.broker()
-                .commands().administer(List.of(
+                .commands()
+                .administer(List.of(
                         new Command.SetUserLimits("guest", new UserLimits(OptionalInt.of(1), OptionalInt.empty()))));
         node.settle();
         limited.join();

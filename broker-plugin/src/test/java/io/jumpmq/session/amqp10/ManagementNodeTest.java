@@ -350,7 +350,8 @@ class ManagementNodeTest {
     @Test
     void aQueueTooManyIsForbidden() {
         VhostLimits one = new VhostLimits(OptionalInt.empty(), OptionalInt.of(1));
-        CompletableFuture<?> limited = node.broker().commands().administer(List.of(new Command.SetVhostLimits("/", one)));
+        CompletableFuture<?> limited =
+                node.broker().commands().administer(List.of(new Command.SetVhostLimits("/", one)));
         node.settle();
         limited.join();
         expect(201, "PUT", "/queues/a", Map.of());
@@ -362,7 +363,8 @@ class ManagementNodeTest {
     @Test
     void whoMayNotIsToldSoBeforeAnythingHappens() {
         node.broker()
-                .commands().submit(
+                .commands()
+                .submit(
                         node.loops().get(1),
                         new Command.SetPermission("/", "guest", Permission.of("mine.*", "mine.*", "mine.*")),
                         "",

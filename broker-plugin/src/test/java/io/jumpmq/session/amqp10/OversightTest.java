@@ -40,7 +40,8 @@ class OversightTest {
 
     private void permit(String write, String read) {
         var permitted = node.broker()
-                .commands().administer(List.of(
+                .commands()
+                .administer(List.of(
                         new Command.SetPermission(SimulatedNode.VHOST, "guest", Permission.of("", write, read))));
         node.settle();
         permitted.join();

@@ -74,7 +74,8 @@ class ShutWindowTest {
     @Test
     void aLinkEnds() {
         long id = node.vhost().requireQueue(QUEUE).id();
-        var deleted = node.broker().commands().administer(List.of(new Command.DeleteQueue(SimulatedNode.VHOST, QUEUE, id)));
+        var deleted =
+                node.broker().commands().administer(List.of(new Command.DeleteQueue(SimulatedNode.VHOST, QUEUE, id)));
         node.settle();
         deleted.join();
         assertThat(client.hear(Detach.class).getError().getCondition().toString())

@@ -48,7 +48,8 @@ class TraceTest {
                         FieldTable.EMPTY,
                         node.broker().operator()))) {
             loop.run(() -> node.broker()
-                    .commands().submit(
+                    .commands()
+                    .submit(
                             loop,
                             command,
                             "",
