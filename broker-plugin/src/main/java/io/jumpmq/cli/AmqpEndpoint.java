@@ -1,7 +1,9 @@
 package io.jumpmq.cli;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
@@ -65,6 +67,12 @@ final class AmqpEndpoint {
         } else if (cause instanceof TimeoutException) {
             return new RefusedException(
                     address + ": timed out waiting for the broker; check its log, and its memory and disk alarms");
+        } else if (cause instanceof ShutdownSignalException signal) {
+            if (signal.getReason() instanceof AMQP.Channel.Close close) {
+                return new RefusedException(address + ": " + close.getReplyText());
+            } else if (signal.getReason() instanceof AMQP.Connection.Close close) {
+                return new RefusedException(address + ": " + close.getReplyText());
+            }
         }
         String reason = cause.getMessage() == null ? "the connection was closed" : cause.getMessage();
         return new RefusedException(address + ": " + reason + " (check --uri and the broker's log)");

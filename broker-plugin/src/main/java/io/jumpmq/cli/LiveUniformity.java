@@ -1,6 +1,7 @@
 package io.jumpmq.cli;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.stream.Collectors.joining;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -52,13 +53,14 @@ final class LiveUniformity {
             names = "--load",
             paramLabel = "N",
             description =
-                    "Declare the exchange and the queues if they are missing, and publish N messages with distinct random keys.")
+                    "Publish N messages with distinct random keys. First declares the exchange and the queues, and binds"
+                            + " the queues with the given weights, which replace their existing weights: use a test exchange.")
     private @Nullable Long load;
 
     @Option(names = "--analyze", description = "Test the message counts of the queues. Implied by --load.")
     private boolean analyze;
 
-    @Option(names = "--reset", description = "Delete the queues and the exchange at the end.")
+    @Option(names = "--reset", description = "At the end, delete the exchange, and the queues with all their messages.")
     private boolean reset;
 
     @Option(names = "--seed", paramLabel = "N", description = "The seed of the random keys. Default: 1.")
@@ -78,11 +80,13 @@ final class LiveUniformity {
         try (Connection connection = broker.connect("jumpmq uniformity");
                 Channel channel = connection.createChannel()) {
             if (load != null) {
-                declare(channel, weights);
+                declare(console, channel, weights);
                 publish(console, channel, load);
             }
             Uniformity result = load != null || analyze ? analyze(channel, weights, alpha) : null;
             if (reset) {
+                console.complain("deleting exchange '" + exchange + "' and these queues with their messages: "
+                        + String.join(", ", weights.keySet()));
                 for (String queue : weights.keySet()) {
                     channel.queueDelete(queue);
                 }
@@ -110,15 +114,22 @@ final class LiveUniformity {
         return weights;
     }
 
-    private void declare(Channel channel, Map<String, Integer> weights) throws IOException {
+    private void declare(Console console, Channel channel, Map<String, Integer> weights) throws IOException {
         channel.exchangeDeclare(exchange, "x-consistent-hash", true);
-        for (Map.Entry<String, Integer> queue : weights.entrySet()) {
-            channel.queueDeclare(queue.getKey(), true, false, false, null);
-            channel.queueBind(queue.getKey(), exchange, Integer.toString(queue.getValue()));
-            if (channel.messageCount(queue.getKey()) > 0) {
-                throw new UsageException(queue.getKey()
-                        + " is not empty, which would distort the counts; use dedicated queues, or run --reset first");
+        // Check every queue before binding any, so that a refused run changes no weight.
+        for (String queue : weights.keySet()) {
+            channel.queueDeclare(queue, true, false, false, null);
+            if (channel.messageCount(queue) > 0) {
+                throw new UsageException(queue + " is not empty, which would distort the counts; use dedicated queues,"
+                        + " or delete the queues and their messages with --reset first");
             }
+        }
+        console.complain("binding queues to exchange '" + exchange + "', replacing their existing weights: "
+                + weights.entrySet().stream()
+                        .map(queue -> queue.getKey() + "=" + queue.getValue())
+                        .collect(joining(", ")));
+        for (Map.Entry<String, Integer> queue : weights.entrySet()) {
+            channel.queueBind(queue.getKey(), exchange, Integer.toString(queue.getValue()));
         }
     }
 

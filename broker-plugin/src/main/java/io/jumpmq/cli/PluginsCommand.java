@@ -26,6 +26,14 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
 final class PluginsCommand {
+    /** The RabbitMQ plugins whose function is part of the broker. */
+    private static final List<String> BUILT_IN = List.of(
+            "rabbitmq_amqp1_0",
+            "rabbitmq_consistent_hash_exchange",
+            "rabbitmq_management",
+            "rabbitmq_management_agent",
+            "rabbitmq_prometheus");
+
     private final Console console;
 
     private PluginsCommand(Console console) {
@@ -119,6 +127,39 @@ final class PluginsCommand {
                     + (enabled.contains(name) ? " is enabled on node " : " is not enabled on node ") + node + "\n");
         }
         return enabled.containsAll(names) ? JumpMqCommand.OK : JumpMqCommand.NO;
+    }
+
+    @Command(
+            name = "enable",
+            description = "Succeeds for RabbitMQ plugins whose function is built in, and exits with 2 for any other."
+                    + " Changes nothing and needs no running node.",
+            mixinStandardHelpOptions = true)
+    @SuppressWarnings("UnusedVariable") // Setup scripts pass these options, which have no effect here.
+    int enable(
+            @Parameters(paramLabel = "NAME", arity = "1..*", description = "The plugin names.") List<String> names,
+            @Option(names = "--offline", description = "No effect.") boolean offline,
+            @Option(names = "--online", description = "No effect.") boolean online,
+            @Option(
+                            names = {"-n", "--node"},
+                            paramLabel = "NODE",
+                            defaultValue = "",
+                            description = "No effect.")
+                    String node,
+            @Option(
+                            names = {"-q", "--quiet", "-s", "--silent"},
+                            description = "Print only errors.")
+                    boolean quiet) {
+        List<String> others =
+                names.stream().filter(name -> !BUILT_IN.contains(name)).toList();
+        if (!others.isEmpty()) {
+            throw new UsageException("cannot enable " + String.join(", ", others)
+                    + ": not built in, and JumpMQ cannot run RabbitMQ plugins (built in: " + String.join(", ", BUILT_IN)
+                    + "); to add a JumpMQ plugin, put its jar into the server's --plugins-dir and restart the server");
+        }
+        if (!quiet) {
+            names.forEach(name -> console.print("Plugin " + name + " is built in; there is nothing to enable.\n"));
+        }
+        return JumpMqCommand.OK;
     }
 
     private static Pattern compiled(String pattern) {

@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
             "Tests whether keys spread over destinations in proportion to their weights.",
             "Runs a chi-squared test over the distinct keys, and reports the p-value, the effect size and a verdict.",
             "The keys come from a file, or, with --exchange, from messages in the queues of a running broker.",
-            "Exits with 0 if the distribution is uniform, 1 if it is not, and 2 if the test cannot be run."
+            "Exits with 0 if the distribution is uniform, 1 if it is not, 2 for invalid input or too few keys, and 3 if"
+                    + " the broker is unreachable or refuses a request, for example because a queue's node is down."
         },
         mixinStandardHelpOptions = true)
 final class UniformityCommand implements Callable<Integer> {

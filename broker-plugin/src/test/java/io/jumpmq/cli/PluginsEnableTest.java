@@ -1,0 +1,27 @@
+package io.jumpmq.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** RabbitMQ setup scripts enable plugins, often before the node starts. */
+class PluginsEnableTest {
+    @Test
+    void builtInPluginsSucceedWithoutANode() {
+        CommandLineRun run = CommandLineRun.of(
+                "plugins", "enable", "--offline", "rabbitmq_consistent_hash_exchange", "rabbitmq_management");
+
+        assertThat(run.code()).as(run.err()).isZero();
+        assertThat(run.out())
+                .contains("rabbitmq_consistent_hash_exchange is built in", "rabbitmq_management is built in");
+    }
+
+    @Test
+    void anyOtherPluginFailsTheCommand() {
+        CommandLineRun run = CommandLineRun.of("plugins", "enable", "rabbitmq_management", "rabbitmq_shovel");
+
+        assertThat(run.code()).isEqualTo(JumpMqCommand.USAGE);
+        assertThat(run.err()).contains("cannot enable rabbitmq_shovel: not built in");
+        assertThat(run.out()).isEmpty();
+    }
+}
