@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link QueueStory} with many seeds. */
 class QueueStoryTest {
@@ -32,6 +34,13 @@ class QueueStoryTest {
     @Test
     void aQueueWithAnyMixOfFeaturesBehavesLikeTheModel() {
         run(Seeds.from(1, 20));
+    }
+
+    /** Stories in which read-ahead and paging out compete, and in which only urgent messages are recovered. */
+    @ParameterizedTest
+    @ValueSource(longs = {206, 218})
+    void rareStoriesBehaveLikeTheModel(long seed) {
+        run(new Seeds(seed, 1));
     }
 
     @Test

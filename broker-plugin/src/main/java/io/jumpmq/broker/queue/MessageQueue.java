@@ -660,7 +660,14 @@ public final class MessageQueue {
     private void refuse(QueueEntry entry, @Nullable PublishTicket ticket) {
         counters.refused++;
         if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX) {
-            nextPosition = entry.position() + 1; // Its dead letter may have to wait in the log.
+            nextPosition = entry.position() + 1;
+            if (settings.deadLetterExchange() != null) {
+                // Its dead letter may have to wait across a restart. It lies among ready messages, so the log must know
+                // it as dead.
+                storage.store(entry, null);
+                entry.death = DeathReason.MAXLEN;
+                storage.recordDeath(entry);
+            }
             die(entry, DeathReason.MAXLEN);
         } else if (ticket == null) {
             output.dropped(DeathReason.MAXLEN);

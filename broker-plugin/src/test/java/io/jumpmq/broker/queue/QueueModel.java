@@ -183,6 +183,13 @@ final class QueueModel implements QueueSubject {
             refused++;
             if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX) {
                 positions++;
+                if (settings.deadLetterExchange() != null
+                        && settings.durable()
+                        && (settings.quorum() || mail.persistent())) {
+                    item.stored = true;
+                    events.add("append " + item + "@" + item.position);
+                    events.add("died " + id);
+                }
                 die(item, DeathReason.MAXLEN);
             }
             events.add(id + " refused");

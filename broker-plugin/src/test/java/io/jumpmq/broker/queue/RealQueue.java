@@ -223,7 +223,7 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
 
     @Override
     public void died(QueueEntry entry, DeathReason reason) {
-        throw new AssertionError("no queue here keeps what died");
+        events.add("died " + id(entry.message()));
     }
 
     @Override

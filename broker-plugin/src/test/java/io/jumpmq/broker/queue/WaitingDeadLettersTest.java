@@ -72,6 +72,19 @@ class WaitingDeadLettersTest {
     }
 
     @Test
+    void aRefusedMessageIsStoredAsDeadAndNeverDelivered() {
+        QueueUnderTest test =
+                queue(Rules.plain().quorum().maxLengthBytes(4).overflow(QueueSettings.Overflow.REJECT_PUBLISH_DLX));
+        test.publish("a", "too long", "b");
+        test.queue.pageOut(0);
+        assertThat(log.kept.get(1L).death()).isEqualTo(DeathReason.MAXLEN);
+
+        test.consume("c", 0);
+        log.answerAll();
+        assertThat(test.channel.bodies()).containsExactly("a", "b");
+    }
+
+    @Test
     void deletingTheQueueSendsWhatWaitsInMemory() {
         QueueUnderTest test = queue(Rules.plain().maxLength(0));
         test.output.hasCredit = false;
