@@ -60,7 +60,7 @@ groups:
           severity: critical
         annotations:
           summary: "Publishers to {{ $labels.instance }} wait: memory or disk is short"
-          description: "Consumers go on. Add consumers, memory or disk; 'jumpmq ctl status' tells which is short."
+          description: "Consumers continue. Add consumers, memory or disk space; 'jumpmq ctl status' shows which alarm is set."
       - alert: JumpMqMessagesDropped
         # The reasons left out follow from rules and actions that users have chosen.
         expr: increase(jumpmq_messages_dropped_total{reason!~"unroutable|expired|maxlen|rejected|delivery_limit|purged|queue_deleted|shutdown"}[5m]) > 0
