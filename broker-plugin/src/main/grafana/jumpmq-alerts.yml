@@ -23,7 +23,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Keys of exchange {{ $labels.exchange }} in {{ $labels.vhost }} do not spread as the weights say"
+          summary: "Keys of exchange {{ $labels.exchange }} in {{ $labels.vhost }} are not distributed according to the weights"
           description: "p = {{ $value }}. See 'jumpmq ring show {{ $labels.exchange }} --observed'; with algorithm rabbitmq this is expected beyond a million keys."
       - alert: JumpMqHotKey
         expr: jumpmq_ring_hottest_key_ratio > 0.25
@@ -43,14 +43,14 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.destination }} gets more than twice its share of the messages of exchange {{ $labels.exchange }}"
-          description: "Look for hot keys, or give it less weight: 'jumpmq ring preview' tells what that moves."
+          description: "Look for hot keys, or give it less weight: 'jumpmq ring preview' shows which keys would move."
       - alert: JumpMqRingMoved
         expr: jumpmq_ring_last_change_moved_ratio > 0.5 and time() - jumpmq_ring_last_change_timestamp_seconds < 300
         labels:
           severity: info
         annotations:
           summary: "{{ $value | humanizePercentage }} of all keys of exchange {{ $labels.exchange }} have just moved"
-          description: "'jumpmq ring history {{ $labels.exchange }}' tells what was changed."
+          description: "'jumpmq ring history {{ $labels.exchange }}' shows the change."
   - name: jumpmq-node
     rules:
       - alert: JumpMqPublishersWait
@@ -59,7 +59,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Publishers to {{ $labels.instance }} wait: memory or disk is short"
+          summary: "Publishers to {{ $labels.instance }} are blocked by a memory or disk alarm"
           description: "Consumers continue. Add consumers, memory or disk space; 'jumpmq ctl status' shows which alarm is set."
       - alert: JumpMqMessagesDropped
         # The reasons left out follow from rules and actions that users have chosen.
@@ -74,8 +74,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The disk of {{ $labels.instance }} has failed: nothing is confirmed any more"
-          description: "What was confirmed is on the disk. Start again once the disk is well. 'jumpmq server' ends by itself then: watch 'up', too."
+          summary: "The disk of {{ $labels.instance }} has failed, so no messages are confirmed"
+          description: "Confirmed messages are on the disk. Restart the node once the disk is repaired. 'jumpmq server' exits on this failure, so also alert on 'up'."
       - alert: JumpMqFlushesAreSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(jumpmq_store_flush_seconds_bucket[5m]))) > 0.25
         for: 10m
@@ -83,7 +83,7 @@ groups:
           severity: warning
         annotations:
           summary: "One in a hundred flushes of {{ $labels.instance }} takes {{ $value | humanizeDuration }}"
-          description: "Publishers of persistent messages wait for that. Look for others on the same disk; jumpmq_store_unflushed_bytes tells how much waits."
+          description: "Confirms of persistent messages wait for these flushes. Look for other load on the disk; jumpmq_store_unflushed_bytes shows the backlog."
       - alert: JumpMqLoopIsBusy
         expr: rate(jumpmq_loop_busy_seconds_total[5m]) > 0.95
         for: 15m

@@ -22,7 +22,7 @@ final class RingReport {
     private static final int WIDEST_MATRIX = 8;
     private static final int MAX_FLOWS = 20;
     private static final int LONGEST_NAME = 40;
-    private static final String NOBODY = "(nobody)";
+    private static final String NO_DESTINATION = "(none)";
 
     private RingReport() {}
 
@@ -382,7 +382,7 @@ final class RingReport {
     }
 
     private static String name(@Nullable String destination) {
-        return destination == null ? NOBODY : destination;
+        return destination == null ? NO_DESTINATION : destination;
     }
 
     /** Whether the nodes of a cluster have the same ring, and if not, where they part; nothing of one node. */
