@@ -149,7 +149,7 @@ class DynamicClusterTest {
         DiskStore.delete(folder.resolve("mq-0"));
 
         pods.set(0, start(0, 11, "k8s", 1));
-        awaitLog("have the cluster forget the old node");
+        awaitLog("remove the old node with 'jumpmq cluster forget'");
         assertThat(pods.get(0)).isNotDone();
         run(pods.get(1), "cluster forget --yes rabbit@mq-0." + NAME);
         awaitThreeVoters(pods, "127.0.0.1[123]");

@@ -159,7 +159,7 @@ class OneViewTest {
     void whoIsUpIsNotForgotten() throws Exception {
         HttpResponse<String> refused = ask(0, "DELETE", "cluster/nodes/n3");
         assertThat(refused.statusCode()).isEqualTo(400);
-        assertThat(refused.body()).contains("node 'n3' is up", "jumpmq cluster leave");
+        assertThat(refused.body()).contains("node 'n3' is running", "jumpmq cluster leave");
     }
 
     @Test

@@ -288,7 +288,7 @@ class OverloadIT {
         String log = log();
         System.out.printf("%,d messages during an overload, p99 %d ms%n", latencies.size(), p99);
         assertThat(process.isAlive()).as(log).isTrue();
-        assertThat(log).doesNotContain("OutOfMemory").doesNotContain("A defect");
+        assertThat(log).doesNotContain("OutOfMemory").doesNotContain("Internal error");
         assertThat(p99).as("99th percentile of %d", latencies.size()).isLessThan(MAX_MILLIS);
         assertThat(log).contains(expected);
     }

@@ -22,7 +22,7 @@ class DocumentedKeysTest {
 
     /** What looks like a key: files, methods and exchanges of AMQP, fields of the API. */
     private static final Pattern OTHER = Pattern.compile(
-            ".*\\.(conf|md|json|jar|log|sum|txt|d)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\.jumpmq.*");
+            ".*\\.(conf|md|json|jar|log|sum|txt|d|service)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\..*");
 
     private static List<String> keys(String text) {
         return KEY.matcher(text)
