@@ -142,7 +142,7 @@ class ClusterSettingsTest {
                 .hasMessageContaining("--cluster-secret-file")
                 .hasMessageContaining("remove cluster.port, cluster.join");
         refused(Map.of(), "cluster_formation.classic_config.nodes.1 = n1@here")
-                .hasMessageContaining("take out cluster_formation");
+                .hasMessageContaining("remove cluster_formation");
         refused(SECRET, "cluster.port = none", "cluster.join = a:7002").hasMessageContaining("set cluster.port");
         refused(SECRET, "cluster.secret_file = x").hasMessageContaining("remove one of them");
         refused(Map.of(), "cluster.ssl_options.certfile = x").hasMessageContaining("cluster.ssl_options.cacertfile");

@@ -51,13 +51,13 @@ class QueueDoorTest {
     void nobodyElseSeesWhatChangesOnAQueuesLoop() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages("io.jumpmq.broker", "io.jumpmq.broker.queue", "io.jumpmq.store")
+                .resideOutsideOfPackages("io.jumpmq.broker.runtime", "io.jumpmq.broker.queue", "io.jumpmq.store.writer")
                 .should()
                 .dependOnClassesThat(describe("are inside of queues", type -> INSIDE.contains(type.getName())))
                 .check(CLASSES);
         noClasses()
                 .that()
-                .resideInAPackage("io.jumpmq.store")
+                .resideInAPackage("io.jumpmq.store..")
                 .should()
                 .dependOnClassesThat(describe("run a queue", type -> type.isEquivalentTo(MessageQueue.class)))
                 .check(CLASSES);
@@ -67,7 +67,7 @@ class QueueDoorTest {
     void onlyItsOwnPackageNamesTheLocalQueue() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage("io.jumpmq.broker")
+                .resideOutsideOfPackage("io.jumpmq.broker.runtime")
                 .should()
                 .dependOnClassesThat()
                 .haveSimpleName("LocalQueue")

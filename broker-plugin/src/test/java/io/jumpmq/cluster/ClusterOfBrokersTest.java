@@ -185,7 +185,8 @@ class ClusterOfBrokersTest {
         cutOff(third);
         CompletableFuture<?> declared = declare(first, "q", AWAIT_ALL);
         cluster.await("an answer", 15_000, declared::isDone);
-        assertThatThrownBy(declared::join).hasMessageContaining("the change is committed, but n3 has not applied it yet");
+        assertThatThrownBy(declared::join)
+                .hasMessageContaining("the change is committed, but n3 has not applied it yet");
         assertThat(queue(second, "q")).isNotNull();
     }
 

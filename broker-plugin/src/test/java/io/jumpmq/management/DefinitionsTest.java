@@ -180,7 +180,7 @@ class DefinitionsTest {
             {"bindings":[{"source":"amq.topic","vhost":"/","destination":"nobody","destination_type":"queue"}]}                  | bindings[0] ('nobody')
             {"users":[{"name":"u","tags":"","password_hash":"!"}]}                                                               | users[0] ('u')
             {"users":[{"name":"u","tags":"","password_hash":"abcd","hashing_algorithm":"rabbit_password_hashing_md5"}]}           | users[0] ('u')
-            {"users":[{"name":"u","tags":"","password_hash":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA","hashing_algorithm":"rabbit_password_hashing_md5"}]} | not by rabbit_password_hashing_md5
+            {"users":[{"name":"u","tags":"","password_hash":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA","hashing_algorithm":"rabbit_password_hashing_md5"}]} | not of rabbit_password_hashing_md5
             {"permissions":[{"user":"nobody","vhost":"/","configure":"","write":"","read":""}]}                                  | permissions[0] ('nobody')
             {"policies":[{"name":"p","vhost":"/","pattern":"[","definition":{"max-length":1}}]}                                  | policies[0] ('p')
             {"parameters":[{"component":"operator_policy","vhost":"/","name":"p","value":{"pattern":"a","definition":{}}}]}       | parameters[0] ('p')

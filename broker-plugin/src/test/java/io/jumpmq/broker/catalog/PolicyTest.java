@@ -151,7 +151,7 @@ class PolicyTest {
                 .hasMessageContaining("is not a valid regular expression");
         assertThatThrownBy(() -> Policy.of("p", "x".repeat(300_000), Target.ALL, 0, Map.of("expires", 1), false))
                 .isInstanceOf(AmqpException.class)
-                .hasMessageContaining("more than 4096 characters");
+                .hasMessageContaining("longer than 4096 characters");
         assertThatThrownBy(() -> Policy.of("p", "", Target.ALL, 0, Map.of("alternate-exchange", "a"), true))
                 .isInstanceOf(AmqpException.class)
                 .hasMessageContaining("not recognised operator policy settings");
