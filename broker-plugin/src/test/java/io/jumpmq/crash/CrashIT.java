@@ -43,6 +43,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -116,6 +117,7 @@ class CrashIT {
     private volatile boolean enough;
 
     @Test
+    @Timeout(value = 30, unit = TimeUnit.MINUTES) // CI's 100 rounds take 12 minutes on two slow cores.
     void nothingConfirmedIsEverLost() throws Exception {
         int confirmed = 0;
         int again = 0;
