@@ -50,6 +50,7 @@
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <commons-math3.version>3.6.1</commons-math3.version>
     <error-prone.version>2.42.0</error-prone.version>
     <guava.version>33.8.0-jre</guava.version>
@@ -66,6 +67,7 @@
     <micrometer.version>1.18.1</micrometer.version>
     <microraft.version>0.9</microraft.version>
     <netty.version>4.2.22.Final</netty.version>
+    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
@@ -174,6 +176,16 @@
         <groupId>org.springframework.amqp</groupId>
         <artifactId>spring-rabbitmq-client</artifactId>
         <version>${spring-amqp.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus-jose-jwt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
