@@ -42,6 +42,8 @@ public interface Links {
         /** Questions about nodes and joining: small and rare. The only one for nodes that belong to no cluster yet. */
         MEMBERS,
         /** Messages of queues: a connection for each pair of loops. */
-        QUEUES
+        QUEUES,
+        /** Records from leaders of queues to their followers: a connection for each pair of loops. */
+        REPLICATION
     }
 }

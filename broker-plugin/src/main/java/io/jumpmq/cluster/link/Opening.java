@@ -19,7 +19,8 @@ record Opening(int oldest, int newest, Service service, int loop, boolean isTls)
     /** No other protocol's first bytes. */
     private static final int MAGIC = 0x4A4D504C;
 
-    private static final List<Service> SERVICES = List.of(Service.CONSENSUS, Service.MEMBERS, Service.QUEUES);
+    private static final List<Service> SERVICES =
+            List.of(Service.CONSENSUS, Service.MEMBERS, Service.QUEUES, Service.REPLICATION);
 
     void write(ByteBuf out) {
         out.writeInt(MAGIC).writeByte(oldest).writeByte(newest);

@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.QueueReply.Answered;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.UnackedDeliveries;
+import io.jumpmq.cluster.link.MessageWriter;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;

@@ -6,6 +6,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.metrics.DropReason;

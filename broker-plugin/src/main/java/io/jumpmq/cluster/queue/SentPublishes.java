@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.broker.queue.UnackedDeliveries;
+import io.jumpmq.cluster.link.MessageWriter;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;

@@ -1,14 +1,13 @@
-package io.jumpmq.cluster.queue;
+package io.jumpmq.cluster.link;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
-import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** Writes messages for a {@link MessageReader}. What is the same as in the message before is not said again. */
-final class MessageWriter {
+public final class MessageWriter {
     static final int SAME_EXCHANGE = 1;
     static final int SAME_KEY = 2;
     static final int SAME_HEADER = 4;
@@ -27,7 +26,7 @@ final class MessageWriter {
     private byte @Nullable [] body;
     private long copiesBytes;
 
-    void write(ByteBuf out, Message message) {
+    public void write(ByteBuf out, Message message) {
         boolean sameExchange = message.exchange().equals(exchange);
         boolean sameKey = Arrays.equals(message.routingKey(), key);
         boolean sameHeader = isSame(message.header());
@@ -59,7 +58,7 @@ final class MessageWriter {
     }
 
     /** Lets go of the last body. */
-    void endTurn() {
+    public void endTurn() {
         body = null;
     }
 

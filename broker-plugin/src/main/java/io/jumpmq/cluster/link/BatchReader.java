@@ -1,22 +1,21 @@
-package io.jumpmq.cluster.queue;
+package io.jumpmq.cluster.link;
 
 import io.jumpmq.broker.node.Incarnation;
-import io.jumpmq.cluster.link.Fragments;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
-/** Receives the batches of an {@link Outbox}. Rejects one that is out of sequence or meant for another incarnation. */
-final class BatchReader {
+/** Receives the batches of a {@link BatchWriter}. Rejects one that is out of sequence or meant for another incarnation. */
+public final class BatchReader {
     private final Fragments fragments = new Fragments(Integer.MAX_VALUE);
     private final Incarnation self;
     private long lastSequence;
 
-    BatchReader(Incarnation self) {
+    public BatchReader(Incarnation self) {
         this.self = self;
     }
 
     /** The records of the batch that this fragment completes; empty if more fragments follow. */
-    ByteBuf receive(ByteBuf fragment) {
+    public ByteBuf receive(ByteBuf fragment) {
         ByteBuf batch = fragments.receive(fragment);
         if (batch == null) {
             return Unpooled.EMPTY_BUFFER;

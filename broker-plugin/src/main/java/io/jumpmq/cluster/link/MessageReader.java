@@ -1,15 +1,14 @@
-package io.jumpmq.cluster.queue;
+package io.jumpmq.cluster.link;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
-import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Reads what a {@link MessageWriter} has written. */
-final class MessageReader {
+public final class MessageReader {
     private final List<MessageFormat> formats;
     private String exchange = "";
     private byte[] key = {};
@@ -17,11 +16,11 @@ final class MessageReader {
     private byte @Nullable [] kept;
 
     /** One for messages of these formats. */
-    MessageReader(List<MessageFormat> formats) {
+    public MessageReader(List<MessageFormat> formats) {
         this.formats = formats;
     }
 
-    Message read(ByteBuf in) {
+    public Message read(ByteBuf in) {
         int same = in.readByte();
         if ((same & MessageWriter.SAME_EXCHANGE) == 0) {
             exchange = Wire.readString(in);

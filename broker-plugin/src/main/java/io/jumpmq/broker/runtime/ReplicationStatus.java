@@ -1,0 +1,57 @@
+package io.jumpmq.broker.runtime;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.node.NodeId;
+import java.util.List;
+
+/** The state of replication on one node, for operators. Any thread; the values may be a moment old. */
+public interface ReplicationStatus {
+    /** That of a node without a cluster. */
+    ReplicationStatus NONE = new ReplicationStatus() {
+        @Override
+        public List<Follower> followers(QueueRecord queue) {
+            return List.of();
+        }
+
+        @Override
+        public Totals totals() {
+            return new Totals(0, 0, 0, 0, 0);
+        }
+    };
+
+    /** What a leader is doing with a follower. Whether the follower is in sync is a fact of the catalog. */
+    enum State {
+        /** The leader cannot reach it, or it has not answered yet. */
+        DISCONNECTED,
+        /** The leader compares it with its own replica, and sends what it lacks. */
+        CATCHING_UP,
+        /** It receives each new record at once. */
+        FOLLOWING
+    }
+
+    /**
+     * One follower of a queue, as its leader sees it.
+     *
+     * @param lagBytes how much the leader has sent that the follower has not flushed
+     * @param lagMillis the age of the oldest such record
+     * @param catchUpBytes an estimate of what the leader has yet to send from its disk
+     */
+    record Follower(NodeId node, State state, long lagBytes, long lagMillis, long catchUpBytes) {}
+
+    /**
+     * Counters since the node's start.
+     *
+     * @param leaderChanges how often this node began to lead a replicated queue that it did not lead before
+     * @param removals followers that its leaders had removed from an in-sync set
+     * @param healedRecords damaged messages that it fetched from another replica
+     * @param commits batches of records that became safe
+     * @param commitMicros the time that these took from the leader's write, summed
+     */
+    record Totals(long leaderChanges, long removals, long healedRecords, long commits, long commitMicros) {}
+
+    /** The followers of a queue; empty unless this node leads it. */
+    List<Follower> followers(QueueRecord queue);
+
+    /** The node's counters. */
+    Totals totals();
+}

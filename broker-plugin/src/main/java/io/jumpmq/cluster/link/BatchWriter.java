@@ -1,0 +1,139 @@
+package io.jumpmq.cluster.link;
+
+import io.jumpmq.broker.loop.Loop;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends records over a lane in batches, the last of which ends with the loop's turn. Each batch carries its sequence number and
+ * the receiver's incarnation. A large one is sent in fragments.
+ */
+public class BatchWriter {
+    /** What a batch begins with: its place and the receiver's incarnation. */
+    static final int HEADER_BYTES = 2 * Long.BYTES;
+
+    private static final int BATCH_BYTES = 64 << 10;
+    private static final int FIRST_BYTES = 1 << 10;
+
+    private final Loop loop;
+    private final Runnable last;
+    private final Runnable turnEnd = this::onTurnEnd;
+    private @Nullable Lane lane;
+    private @Nullable ByteBuf batch;
+    private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>();
+
+    /** Records that were begun and not ended. One stays so if there was no memory for it; what follows would be taken for its rest. */
+    private int unfinished;
+
+    private boolean isDue;
+    private boolean isClosed;
+    private long batches;
+
+    /** A batch is much like those before it, and to have it grow copies it. */
+    private int expectedBytes;
+
+    /**
+     * One whose records wait until there is a {@linkplain #open lane}.
+     *
+     * @param last writes what gathers during a turn, when that ends
+     */
+    public BatchWriter(Loop loop, Runnable last) {
+        this.loop = loop;
+        this.last = last;
+    }
+
+    public void open(Lane to) {
+        lane = to;
+        send();
+    }
+
+    /** Begins a record: write its fields to the buffer, then call {@link #end}. */
+    public ByteBuf begin() {
+        unfinished++;
+        if (isClosed) {
+            return Unpooled.buffer(); // Nobody reads it.
+        }
+        ByteBuf buffer = batch;
+        if (buffer == null) {
+            buffer = PooledByteBufAllocator.DEFAULT.buffer(expectedBytes + FIRST_BYTES);
+            buffer.writeZero(Fragments.HEADER_BYTES + HEADER_BYTES);
+            batch = buffer;
+        }
+        wake();
+        return buffer;
+    }
+
+    /** Ends the record that was begun last. */
+    public void end() {
+        unfinished--;
+        if (batch != null && batch.readableBytes() >= BATCH_BYTES) {
+            send();
+        }
+    }
+
+    /** Sends what {@linkplain Lane#extend not every version knows}, ahead of the records that wait. */
+    public void extend(int extension, ByteBuf content) {
+        if (lane == null) {
+            content.release();
+        } else {
+            lane.extend(extension, content);
+        }
+    }
+
+    /** Something is to be written when the turn ends. */
+    public void wake() {
+        if (!isDue) {
+            isDue = true;
+            loop.atTurnEnd(turnEnd);
+        }
+    }
+
+    private void onTurnEnd() {
+        last.run();
+        isDue = false;
+        send();
+    }
+
+    private void send() {
+        ByteBuf buffer = batch;
+        Lane to = lane;
+        if (to != null && unfinished > 0) {
+            close();
+            loop.atTurnEnd(() -> to.close("out of memory while encoding a message"));
+            return;
+        }
+        if (to == null || buffer == null) {
+            return;
+        }
+        batch = null;
+        expectedBytes = Math.min(BATCH_BYTES, Math.max(buffer.readableBytes(), expectedBytes / 2));
+        buffer.setLong(Fragments.HEADER_BYTES, ++batches);
+        buffer.setLong(Fragments.HEADER_BYTES + Long.BYTES, to.peer().number());
+        waiting.add(buffer);
+        goOn();
+    }
+
+    /** Sends what waits, as far as the lane can take it. */
+    public void goOn() {
+        while (lane != null && !waiting.isEmpty() && lane.isWritable()) {
+            if (Fragments.sendNext(lane, waiting.element())) {
+                waiting.remove();
+            }
+        }
+    }
+
+    /** Drops what has not left. */
+    public void close() {
+        isClosed = true;
+        lane = null;
+        waiting.forEach(ByteBuf::release);
+        waiting.clear();
+        if (batch != null) {
+            batch.release();
+            batch = null;
+        }
+    }
+}
