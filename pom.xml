@@ -75,6 +75,7 @@
     <proton-j.version>0.35.0</proton-j.version>
     <qpid-jms-client.version>2.7.0</qpid-jms-client.version>
     <rabbitmq-amqp10-client.version>1.1.0</rabbitmq-amqp10-client.version>
+    <roaringbitmap.version>1.3.0</roaringbitmap.version>
     <slf4j.version>2.0.20</slf4j.version>
     <undertow.version>2.4.4.Final</undertow.version>
     <xnio.version>3.8.17.Final</xnio.version>
@@ -206,6 +207,11 @@
         <groupId>org.jctools</groupId>
         <artifactId>jctools-core</artifactId>
         <version>${jctools.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.roaringbitmap</groupId>
+        <artifactId>RoaringBitmap</artifactId>
+        <version>${roaringbitmap.version}</version>
       </dependency>
       <dependency>
         <groupId>io.prometheus</groupId>

@@ -61,6 +61,10 @@
       <artifactId>jctools-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.roaringbitmap</groupId>
+      <artifactId>RoaringBitmap</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.microraft</groupId>
       <artifactId>microraft</artifactId>
     </dependency>

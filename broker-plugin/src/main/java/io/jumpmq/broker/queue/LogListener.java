@@ -12,6 +12,9 @@ public interface LogListener {
     /** What was asked for with {@link MessageLog#load}. On any thread. */
     void loaded(Loaded loaded);
 
+    /** Compaction or a scan has found a live message unreadable. On the queue's loop. */
+    default void damaged(long position) {}
+
     /**
      * Some entries as the log has them.
      *
@@ -39,19 +42,35 @@ public interface LogListener {
      *
      * @param deliveryCount how often it was told to have come back
      * @param death why it died, if it was told to have died
+     * @param persistent whether it survives a restart
+     * @param annotated whether its header changed after it was enqueued
      */
     record Stored(
             long position,
             Message message,
             long expiresAtMillis,
             int deliveryCount,
-            @Nullable DeathReason death) {}
+            @Nullable DeathReason death,
+            boolean persistent,
+            boolean annotated,
+            @Nullable Stamp stamp) {
+        /** A persistent message as it was enqueued, without a stamp. */
+        public Stored(
+                long position, Message message, long expiresAtMillis, int deliveryCount, @Nullable DeathReason death) {
+            this(position, message, expiresAtMillis, deliveryCount, death, true, false, null);
+        }
+    }
 
     /** One that died and is kept until its dead letter is safe. */
     record Died(long position, int bodyBytes) {}
 
-    /** The ready messages of one priority: how many, and the size of their bodies. */
-    record Group(int priority, int count, long bytes) {}
+    /** The ready messages of one priority: how many and the size of their bodies, in all and of the persistent ones. */
+    record Group(int priority, int count, long bytes, int persistentCount, long persistentBytes) {
+        /** All are persistent. */
+        public Group(int priority, int count, long bytes) {
+            this(priority, count, bytes, count, bytes);
+        }
+    }
 
     /**
      * What a log has of a queue when it is opened.

@@ -1,5 +1,10 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.LogListener.Loaded;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Where one queue keeps messages outside its memory: persistent ones, and others when memory is short. Called
  * on the queue's loop, never waits for a disk, and answers later through a {@link LogListener}. Entries are known by their
@@ -43,4 +48,27 @@ public interface MessageLog {
      * @param ticket given back with them
      */
     void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket);
+
+    /**
+     * Reads messages of all priorities in order, dead ones too, as they are at this call; at least one if there is any. Reports
+     * unreadable messages and quarantines nothing. The receiver is called on the queue's loop.
+     */
+    default void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
+        throw new UnsupportedOperationException("this log cannot be read");
+    }
+
+    /** Runs an action on the queue's loop once all earlier calls are safe. Never runs it after the leader was deposed. */
+    default void whenSafe(Runnable action) {
+        throw new UnsupportedOperationException("this log cannot tell what is safe");
+    }
+
+    /** Whether publishers must slow down because followers are behind. Any thread. */
+    default boolean isThrottled() {
+        return false;
+    }
+
+    /** Why a replica that confirms wait for can take no more; null if all can. Any thread. */
+    default @Nullable Congestion congestion() {
+        return null;
+    }
 }

@@ -1,7 +1,14 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.LogListener.Loaded;
+import io.jumpmq.broker.queue.LogListener.Recovered;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /** Stores nothing: messages live in memory alone and are called durable at once. */
-public final class VolatileLog implements MessageLog {
+public final class VolatileLog implements ReplicaLog {
     public static final VolatileLog INSTANCE = new VolatileLog();
 
     private VolatileLog() {}
@@ -49,5 +56,40 @@ public final class VolatileLog implements MessageLog {
     @Override
     public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
         throw new IllegalStateException("there is nothing here to load");
+    }
+
+    @Override
+    public void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
+        receiver.receive(new Loaded(0, List.of()));
+    }
+
+    @Override
+    public void whenSafe(Runnable action) {
+        action.run();
+    }
+
+    @Override
+    public void put(Stored message) {
+        throw new IllegalStateException("a node without a data directory cannot hold a replica");
+    }
+
+    @Override
+    public void replace(Stored message) {
+        // No position holds a message.
+    }
+
+    @Override
+    public void setState(long position, int deliveryCount, @Nullable DeathReason death) {
+        // As above.
+    }
+
+    @Override
+    public void inventory(Receiver<Inventory> receiver) {
+        receiver.receive(Inventory.empty());
+    }
+
+    @Override
+    public void recover(QueueSettings settings, Receiver<Recovered> receiver) {
+        receiver.receive(Recovered.NOTHING);
     }
 }

@@ -3,8 +3,8 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LogListener;
-import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.broker.queue.ReplicaLog;
 import io.jumpmq.broker.queue.VolatileLog;
 import io.jumpmq.metrics.StoreFigures;
 import java.util.List;
@@ -14,13 +14,28 @@ public interface MessageStore {
     /** Keeps nothing. */
     MessageStore VOLATILE = new MessageStore() {
         @Override
-        public MessageLog open(long queue, Loop home, LogListener listener) {
+        public ReplicaLog open(long queue, Loop home, LogListener listener) {
             return VolatileLog.INSTANCE;
         }
 
         @Override
         public LogListener.Recovered recovered(long queue, QueueSettings settings) {
             return LogListener.Recovered.NOTHING;
+        }
+
+        @Override
+        public void whenFlushed(Loop loop, Runnable action) {
+            loop.submit(Runnable::run, action);
+        }
+
+        @Override
+        public boolean mayHaveLostData() {
+            return false;
+        }
+
+        @Override
+        public void clearLostData() {
+            // There is no mark.
         }
 
         @Override
@@ -60,13 +75,25 @@ public interface MessageStore {
      * @param queue its id
      * @param home its loop
      */
-    MessageLog open(long queue, Loop home, LogListener listener);
+    ReplicaLog open(long queue, Loop home, LogListener listener);
 
     /**
      * What was found of a queue when the store was opened; empty once the queue has been deleted. Reads the messages whose
      * priority the settings require and the index does not know: all of a priority queue.
      */
     LogListener.Recovered recovered(long queue, QueueSettings settings);
+
+    /**
+     * Runs an action on a loop once all that this loop did to any log before, and all that the catalog's journal holds now, is
+     * flushed. Flushes at once even under {@code store.sync = interval}. On that loop; a loop's actions run in order.
+     */
+    void whenFlushed(Loop loop, Runnable action);
+
+    /** Whether a repair may have removed data, so that this node's replicas must not count as in sync. Any thread. */
+    boolean mayHaveLostData();
+
+    /** Removes that mark, once the catalog has durably recorded the loss. Any thread; does not wait for the disk. */
+    void clearLostData();
 
     /** Whether it cannot take more for now. Any thread. */
     Congestion congestion();

@@ -4,8 +4,8 @@ import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.LogListener.Recovered;
-import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.broker.queue.ReplicaLog;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.metrics.DiskCounters;
@@ -102,10 +102,25 @@ public final class DiskMessageStore implements MessageStore {
     }
 
     @Override
-    public MessageLog open(long queue, Loop home, LogListener listener) {
+    public ReplicaLog open(long queue, Loop home, LogListener listener) {
         queues.open(queue, listener);
         return new QueueLog(
                 queue, listener, batchers.computeIfAbsent(home, loop -> new WriteBatcher(loop, this::handOver)));
+    }
+
+    @Override
+    public void whenFlushed(Loop loop, Runnable action) {
+        throw new UnsupportedOperationException("store format 2 holds no replicas");
+    }
+
+    @Override
+    public boolean mayHaveLostData() {
+        return false;
+    }
+
+    @Override
+    public void clearLostData() {
+        throw new UnsupportedOperationException("store format 2 holds no replicas");
     }
 
     private void handOver(WriteBatch batch) {

@@ -1,15 +1,21 @@
 package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.Inventory;
 import io.jumpmq.broker.queue.LogListener;
-import io.jumpmq.broker.queue.MessageLog;
+import io.jumpmq.broker.queue.LogListener.Recovered;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.broker.queue.QueueEntry;
+import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.broker.queue.ReplicaLog;
 import io.jumpmq.store.messages.DeliveryState;
+import org.jspecify.annotations.Nullable;
 
 /** One queue's part of the log: notes what is to be done; it is handed over when the loop's turn ends. */
-final class QueueLog implements MessageLog {
+final class QueueLog implements ReplicaLog {
     final long queue;
     final LogListener listener;
     private final WriteBatcher outbox;
@@ -72,5 +78,30 @@ final class QueueLog implements MessageLog {
     @Override
     public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
         outbox.load(this, new WriteBatch.Load(from, priorities, maxMessages, maxBytes, ticket));
+    }
+
+    @Override
+    public void put(Stored message) {
+        throw new UnsupportedOperationException("store format 2 holds no replicas");
+    }
+
+    @Override
+    public void replace(Stored message) {
+        throw new UnsupportedOperationException("store format 2 holds no replicas");
+    }
+
+    @Override
+    public void setState(long position, int deliveryCount, @Nullable DeathReason death) {
+        throw new UnsupportedOperationException("store format 2 holds no replicas");
+    }
+
+    @Override
+    public void inventory(Receiver<Inventory> receiver) {
+        throw new UnsupportedOperationException("store format 2 holds no replicas");
+    }
+
+    @Override
+    public void recover(QueueSettings settings, Receiver<Recovered> receiver) {
+        throw new UnsupportedOperationException("store format 2 holds no replicas");
     }
 }
