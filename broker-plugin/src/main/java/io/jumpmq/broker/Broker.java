@@ -179,12 +179,13 @@ public final class Broker {
         @Override
         public QueuePort queueDeclared(QueueRecord queue) {
             listeners.forEach(listener -> listener.queueDeclared(queue));
-            return queues.open(queue, queue.site());
+            return queues.declared(queue);
         }
 
         @Override
         public QueuePort queuePlaced(QueueRecord queue) {
-            return queues.placed(queue);
+            queues.changed(queue);
+            return queue.port();
         }
 
         @Override

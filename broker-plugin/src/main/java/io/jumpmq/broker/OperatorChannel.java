@@ -203,7 +203,7 @@ public final class OperatorChannel {
     /** A queue where it is when the first message is fetched: there all of them are settled. */
     private record Source(QueueRecord record, QueuePort port) {
         Source(QueueRecord record) {
-            this(record, record.port().home());
+            this(record, record.port());
         }
 
         boolean isQuorum() {

@@ -37,8 +37,7 @@ class QueueDoorTest {
 
     @Test
     void theseArePortsOfQueues() {
-        assertThat(implementations(QueuePort.class))
-                .containsExactly("LocalQueue", "MovedQueue", "RemoteQueue", "UnreachableQueue");
+        assertThat(implementations(QueuePort.class)).containsExactly("LocalQueue", "RemoteQueue", "UnreachableQueue");
     }
 
     @Test

@@ -3,14 +3,11 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
-import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
-import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A queue with many times its node's memory, which moves, expires or is hoarded while something else goes wrong. */
+/** A queue with many times its node's memory, which expires or is hoarded while something else goes wrong. */
 class BacklogTest {
     private static final long SEED = 20_261_225;
     private static final int CHANNEL = 1;
@@ -41,69 +38,6 @@ class BacklogTest {
         home = cluster.addThree();
         other = cluster.nodes().get(1);
         third = cluster.nodes().get(2);
-    }
-
-    @Test
-    void whatIsConfirmedBetweenTwoStartsOfTheOldHomeArrives() throws IOException {
-        declare(home, "q", Map.of());
-        publish(10);
-        SimulatedClient publisher = connect(home);
-        for (int i = 0; i < MESSAGES; i++) {
-            publisher.publish(CHANNEL, "", "q", MessageProperties.NONE, BODY); // None of these is left after a start.
-        }
-        cluster.run(1_000);
-        move();
-        cluster.await(
-                "the persistent ones",
-                PATIENCE_MILLIS,
-                () -> queue(other, "q").move() != null
-                        && queue(other, "q").port().home().figures().ready() > 40);
-        other.crash();
-        cluster.run(2_000);
-
-        restart(home);
-        publish(5);
-        restart(home);
-        restart(other);
-
-        awaitEndOfMove();
-        assertThat(figures(other, "q").ready()).isEqualTo(15);
-    }
-
-    @Test
-    void aMoveWaitsWhileItsNewHomeHasAnAlarm() {
-        declare(home, "q", Map.of());
-        publish(MESSAGES);
-        memory(other).limit(0);
-
-        move();
-        cluster.run(10_000);
-        assertThat(queue(other, "q").port().home().figures().ready()).isLessThan(MESSAGES / 4);
-
-        memory(other).limit(memory(home).limitBytes());
-        awaitEndOfMove();
-        assertThat(figures(other, "q").ready()).isEqualTo(MESSAGES);
-    }
-
-    @ParameterizedTest(name = "deleted: {0}")
-    @ValueSource(booleans = {false, true})
-    void aLastStepWithoutAnEndHoldsNoPublisherForEver(boolean isDeleted) {
-        declare(home, "q", Map.of());
-        SimulatedClient publisher = connect(other);
-        moveUntilLastStep();
-        for (int i = 0; i < 3; i++) {
-            publisher.publish(CHANNEL, "", "q", SimulatedClient.PERSISTENT, BODY);
-        }
-        cluster.run(20);
-        assertThat(publisher.mustWait()).isTrue();
-
-        if (isDeleted) {
-            connect(home).send(CHANNEL, new Method.QueueDelete("q", false, false, false));
-        } else {
-            home.crash();
-        }
-
-        cluster.await("it is read again", isDeleted ? 1_000 : 6_000, () -> !publisher.mustWait());
     }
 
     @ParameterizedTest(name = "on the same node: {0}")
@@ -326,34 +260,10 @@ class BacklogTest {
         });
     }
 
-    private void move() {
-        home.owes(home.broker().broker().commands().administer(List.of(new Command.MoveQueue("/", "q", other.id()))));
-    }
-
-    /** It stays there for two seconds, for the third node has a lane to the old home and does not answer. */
-    private void moveUntilLastStep() {
-        connect(third).send(CHANNEL, new Method.QueueDeclare("q", true, true, false, false, false, FieldTable.EMPTY));
-        cluster.run(200);
-        cluster.network().cut(third.place(), home.place());
-        cluster.network().cut(third.place(), other.place());
-        move();
-        cluster.await("the last step", PATIENCE_MILLIS, () -> isLastStep(other));
-    }
-
-    private void awaitEndOfMove() {
-        cluster.await(
-                "the end of the move", PATIENCE_MILLIS, () -> queue(other, "q").move() == null);
-    }
-
     private void restart(ClusteredNode node) throws IOException {
         node.crash();
         node.start(null);
         cluster.await("a start", PATIENCE_MILLIS, node::hasBegun);
-    }
-
-    private static boolean isLastStep(ClusteredNode node) {
-        QueueMove move = queue(node, "q").move();
-        return move != null && move.isLastStep();
     }
 
     private static QueueRecord queue(ClusteredNode node, String name) {

@@ -38,7 +38,6 @@ final class Backlog {
     private int top;
 
     private int turn;
-    private boolean ignoresPriorities;
 
     /** The last position of an urgent message that is redelivered although the log has no delivery count for it. */
     private long uncountedReturn = -1;
@@ -114,11 +113,6 @@ final class Backlog {
         return sequence.take();
     }
 
-    /** Sets whether messages leave in the order of publishing, as they must while the queue moves to another node. */
-    void ignorePriorities(boolean ignores) {
-        ignoresPriorities = ignores;
-    }
-
     /** Removes all messages; see {@link PagedSequence#clear}. */
     void clear(Consumer<QueueEntry> held) {
         while (total.count > 0) {
@@ -131,7 +125,7 @@ final class Backlog {
         for (; top > 0; top--) {
             PagedSequence highest = byLevel[top];
             if (highest != null && !highest.isEmpty()) {
-                return ignoresPriorities ? oldest() : isQuorum ? ofQuorum(highest) : highest;
+                return isQuorum ? ofQuorum(highest) : highest;
             }
         }
         return lowest;
@@ -209,7 +203,7 @@ final class Backlog {
 
     // Which messages are redelivered when they come from the log.
 
-    /** Notes that a message has been delivered, here or on the queue's former node. */
+    /** Notes that a message has been delivered. */
     void markSeen(QueueEntry entry) {
         PagedSequence sequence = sequenceOf(entry.priority());
         sequence.seen = Math.max(sequence.seen, entry.position());

@@ -45,9 +45,6 @@ public final class MessageQueue {
     private final Backlog ready;
     private long nextPosition;
 
-    /** What is published since the start has positions from this one on. */
-    private long firstNewPosition;
-
     private final UnackedMessages unacked = new UnackedMessages();
 
     /** Whether messages have been requeued, or wait as dead letters, since {@link #takeMayPageOut}. */
@@ -59,9 +56,6 @@ public final class MessageQueue {
     private long unusedAtMillis;
 
     private boolean deleted;
-
-    /** Whether it has another home now, where its consumers are and all that it has goes. */
-    private boolean moving;
 
     /**
      * A queue without messages or consumers.
@@ -97,7 +91,7 @@ public final class MessageQueue {
             }
             return;
         }
-        long position = Math.max(nextPosition, firstNewPosition);
+        long position = nextPosition;
         QueueEntry entry = newEntry(message, position, limits.expiry(message, nowMillis));
         if (wouldOverflow(entry)) {
             refuse(entry, ticket);
@@ -121,8 +115,7 @@ public final class MessageQueue {
             deliver(consumer, entry);
         } else if (limits.forbidWaiting()
                 && entry.expiresAtMillis() <= nowMillis
-                && settings.deadLetterExchange() == null
-                && !moving) {
+                && settings.deadLetterExchange() == null) {
             PublishTicket.accept(ticket); // It had to be delivered at once or not at all: nothing to store either.
             die(entry, DeathReason.EXPIRED);
         } else {
@@ -280,101 +273,14 @@ public final class MessageQueue {
         return count;
     }
 
-    // From one home to another.
-
-    /**
-     * The queue has another home: it serves nobody here any more. What consumers hold may still be settled, until {@link
-     * #takeBackAll}.
-     *
-     * @return the consumers that it had
-     */
-    public List<QueueConsumer> dismiss() {
-        moving = true;
-        ready.ignorePriorities(true);
-        unusedAtMillis = NEVER;
-        return consumers.removeAll();
-    }
-
-    /** Puts all back to its place that is delivered and not settled. */
-    public void takeBackAll(long nowMillis) {
-        for (QueueEntry entry : unacked.takeAll()) {
-            release(entry);
-            takeBack(entry, false);
-        }
-        dropOverflow();
-        dropExpired(nowMillis);
-    }
-
-    /** The new home is lost: the queue stays. */
-    public void stay(long nowMillis) {
-        moving = false;
-        ready.ignorePriorities(false);
-        takeBackAll(nowMillis);
-        renewLease(nowMillis);
-    }
-
-    /**
-     * Hands out what was published first of all that is ready, for the new home. It stays here until it has {@linkplain #arrived
-     * arrived}; {@link #release(List, long)} puts it back.
-     *
-     * @param after the position of the one before it
-     * @return null if none is ready; {@link #awaitsLoad} tells whether one will be
-     */
-    public @Nullable Transfer transfer(long after, long nowMillis) {
-        if (headToDeliver(nowMillis) == null) {
-            return null;
-        }
-        QueueEntry entry = ready.take();
-        return new Transfer(handedOut(entry, hold(entry, null)), entry.expiresAtMillis(), after);
-    }
-
-    /** What is published gets no lower position than this. To be called before anything is. */
+    /** What is published gets no lower position than this. */
     public void publishFrom(long position) {
-        firstNewPosition = Math.max(firstNewPosition, position);
+        nextPosition = Math.max(nextPosition, position);
     }
 
-    /** The position behind that of the last message; after a start, of the last that was left. */
+    /** The position that the next message gets. */
     public long nextPosition() {
         return nextPosition;
-    }
-
-    /** The first position that was given since the start. */
-    public long firstNewPosition() {
-        return firstNewPosition;
-    }
-
-    /** The new home has it for good. */
-    public void arrived(Delivery delivery) {
-        QueueEntry entry = taken(delivery);
-        if (entry != null) {
-            storage.forget(entry);
-        }
-    }
-
-    /**
-     * Takes a message from where the queue was before, in the order of their positions. One that has come already is not taken twice;
-     * one is refused when another is missing before it.
-     */
-    public void take(Transfer transfer, PublishTicket ticket, long nowMillis) {
-        Delivery delivery = transfer.delivery();
-        if (deleted) {
-            ticket.accepted();
-        } else if (delivery.position() < nextPosition) {
-            storage.awaitDurable(ticket);
-        } else if (transfer.after() >= nextPosition) {
-            ticket.refused();
-        } else {
-            QueueEntry entry = newEntry(delivery.message(), delivery.position(), transfer.expiresAtMillis());
-            entry.acquiredCount = delivery.acquiredCount();
-            entry.deliveryCount = delivery.deliveryCount();
-            if (entry.redelivered()) {
-                ready.markSeen(entry);
-            }
-            take(entry, ticket, nowMillis);
-            if (entry.deliveryCount > 0 && entry.logged) {
-                log.returned(entry);
-            }
-        }
     }
 
     // Consumers.
@@ -508,7 +414,7 @@ public final class MessageQueue {
     /** Whether what {@link QueueOutput#unused} was told still holds. */
     public boolean isUnused(UnusedReason reason) {
         boolean hasExpired = unusedAtMillis == NEVER && settings.expiresMillis().isPresent();
-        return consumers.count() == 0 && !deleted && !moving && (reason != UnusedReason.EXPIRED || hasExpired);
+        return consumers.count() == 0 && !deleted && (reason != UnusedReason.EXPIRED || hasExpired);
     }
 
     /** Does what is due. To be called at {@link #nextDeadline}, or later. */
@@ -777,7 +683,7 @@ public final class MessageQueue {
     }
 
     private void renewLease(long nowMillis) {
-        boolean leased = consumers.count() == 0 && !deleted && !moving;
+        boolean leased = consumers.count() == 0 && !deleted;
         unusedAtMillis =
                 leased ? QueueLimits.later(nowMillis, settings.expiresMillis().orElse(NEVER)) : NEVER;
     }
@@ -813,8 +719,7 @@ public final class MessageQueue {
     /** The log has messages of this queue from before a restart. To be called before anything else. */
     public void recover(LogListener.Recovered recovered) {
         if (recovered.last() >= 0) {
-            nextPosition = recovered.last() + 1;
-            publishFrom(nextPosition);
+            publishFrom(recovered.last() + 1);
             ready.recover(recovered);
         }
         deadLetters.recover(recovered.dead());

@@ -23,14 +23,6 @@ public interface QueuePort {
     /** As the catalog has it. */
     String name();
 
-    /**
-     * The port to consume and fetch from now. All that is said of its consumers and deliveries later has to go there, too, wherever
-     * the queue has gone by then.
-     */
-    default QueuePort home() {
-        return this;
-    }
-
     // Messages in.
 
     /** Takes a message whose publisher wants no answer. */
@@ -38,13 +30,6 @@ public interface QueuePort {
 
     /** Takes a message, and answers with {@link Publication#answer}. */
     void publish(Loop from, Publication publication);
-
-    /**
-     * Takes a message from where the queue was before: all of them, each in its turn.
-     *
-     * @param publication told when it is safe; refused: one before it is missing
-     */
-    void take(Loop from, Transfer transfer, Publication publication);
 
     /** Flow control: whether publishers should pause for consumers that are busy emptying it. Any thread; a moment old. */
     boolean isThrottled();

@@ -12,9 +12,4 @@ import org.jspecify.annotations.Nullable;
  * @param next the position that the next message gets
  */
 public record QueueStat(
-        int ready, int dead, int consumers, @Nullable Long headTimestamp, long next) {
-    /** With so many ready elsewhere. */
-    public QueueStat and(int more) {
-        return new QueueStat(ready + more, dead, consumers, headTimestamp, next);
-    }
-}
+        int ready, int dead, int consumers, @Nullable Long headTimestamp, long next) {}

@@ -86,12 +86,6 @@ final class QueueStorage {
         return isDurable && (isQuorum || message.header().persistent());
     }
 
-    /** Confirms a ticket once everything that the log has by now is durable. */
-    void awaitDurable(PublishTicket ticket) {
-        becomingDurable.add(new PendingConfirm(PendingConfirm.NOTHING, ticket));
-        durable(PendingConfirm.NOTHING);
-    }
-
     /** Everything up to and including this position is durable. */
     void durable(long position) {
         while (!becomingDurable.isEmpty() && becomingDurable.element().position() <= position) {

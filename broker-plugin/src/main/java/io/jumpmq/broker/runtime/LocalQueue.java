@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
 import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
@@ -21,14 +22,13 @@ import io.jumpmq.broker.queue.PublishTicket;
 import io.jumpmq.broker.queue.QueueConsumer;
 import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueueOutput;
-import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
-import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.broker.queue.UnusedReason;
 import io.jumpmq.broker.queue.WriteBehindLog;
 import io.jumpmq.broker.runtime.DeathCounters.Strategy;
@@ -40,21 +40,15 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A queue at work on this node: its core, the loop that is its home, and what reaches it from others. */
-final class LocalQueue implements QueuePort, QueueOutput, LogListener {
+final class LocalQueue implements QueueLeader, QueueOutput {
     private static final long NEVER = Long.MAX_VALUE;
-
-    /** Who subscribes where the queue was is sent away, and may come again until its node has heard of the move. */
-    private static final long SEND_AWAY_MILLIS = 50;
-
-    /** Each life of a member gives positions of its own, 2³⁰ for a second of it: a queue's new home drops a message whose position it has had. */
-    private static final int POSITION_BITS_OF_LIFE = 30;
 
     private final QueueContext context;
     private final QueueRecord queue;
-    private final long id;
     private final Loop home;
     private final WriteBehindLog log;
     private final MessageQueue core;
@@ -85,17 +79,12 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     /** Set by the core while its last consumer leaves, if it is an auto-delete queue. */
     private boolean hasLostLastConsumer;
 
-    /** The queue has another home, and all that is here goes there. */
-    private @Nullable Departure departure;
-
-    /** @param id what the store knows its messages by */
-    LocalQueue(QueueContext context, QueueRecord queue, long id, Loop home) {
+    /** @param open opens the log, which answers to the given listener */
+    LocalQueue(QueueContext context, QueueRecord queue, Loop home, Function<LogListener, MessageLog> open) {
         this.context = context;
         this.queue = queue;
-        this.id = id;
         this.home = home;
-        this.log = new WriteBehindLog(
-                context.store().open(id, home, this), context.queues().writeBehind(home));
+        this.log = new WriteBehindLog(open.apply(this), context.queues().writeBehind(home));
         this.core = new MessageQueue(
                 queue.name(),
                 queue.settings(),
@@ -106,13 +95,34 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         this.deadLetters = new DeadLetterPublisher(context, queue, home, this::onDeadLetterAnswered, this::wake);
         this.memory = new QueueMemory(context.memory(), this::wake);
         this.gets = new PendingGets(core, home);
-        if (context.queues().isClustered()) {
-            core.publishFrom(context.incarnation().number() << POSITION_BITS_OF_LIFE);
-        }
-        Recovered recovered = context.store().recovered(id, queue.settings());
-        if (recovered.last() >= 0 || core.nextDeadline() != NEVER) {
-            home.submit(run, () -> core.recover(recovered)); // And sets the alarm, which nothing else may ever do.
-        }
+    }
+
+    @Override
+    public void start(Recovered recovered, long firstPosition) {
+        runNow(() -> {
+            core.recover(recovered);
+            core.publishFrom(firstPosition);
+        });
+    }
+
+    @Override
+    public void continueFrom(long firstPosition) {
+        core.publishFrom(firstPosition);
+    }
+
+    @Override
+    public void logEverything(boolean on) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public long resign() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void abandon() {
+        throw new UnsupportedOperationException();
     }
 
     @Override
@@ -143,12 +153,6 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         LocalConsumer consumer = new LocalConsumer(home, from, terms, subscriber);
         consumers.put(number, consumer);
         from.send(home, run, () -> {
-            if (departure != null) {
-                consumers.remove(number);
-                consumer.subscribed(ConsumeOutcome.ACCEPTED);
-                home.schedule(consumer::moved, SEND_AWAY_MILLIS);
-                return;
-            }
             ConsumeOutcome outcome = deletion.isOpen()
                     ? core.check(consumer.consumer())
                     : queue.isDeleted() ? ConsumeOutcome.QUEUE_DELETED : ConsumeOutcome.QUEUE_UNREACHABLE;
@@ -302,7 +306,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     @Override
     public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
         from.send(home, run, () -> {
-            if (deletion.isOpen() && departure == null) {
+            if (deletion.isOpen()) {
                 deletion.request(request, stat(), result -> home.send(from, answer, new QueueReply.Answered<>(result)));
             } else {
                 home.send(from, answer, new QueueReply.Unreachable<>());
@@ -322,40 +326,9 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
             if (queue.isDeleted()) {
                 context.counters().drops().count(DropReason.QUEUE_DELETED, queue, dropped);
             }
-            departure = null;
             memory.close();
             consumers.clear();
             deletion.deleted();
-        });
-    }
-
-    // From one home to another.
-
-    @Override
-    public void take(Loop from, Transfer transfer, Publication publication) {
-        from.send(home, run, () -> core.take(transfer, new Ticket(publication, home), home.nowMillis()));
-    }
-
-    /** It has another home, or the move has come further. On the catalog's loop. */
-    void depart(QueuePort target) {
-        context.commands().loop().send(home, run, () -> {
-            if (departure == null) {
-                for (QueueConsumer consumer : core.dismiss()) {
-                    ((LocalConsumer) consumer.endpoint()).moved();
-                }
-                consumers.clear();
-                departure = new Departure(context, queue, id, home, core, target, () -> onRun(() -> {}));
-            }
-        });
-    }
-
-    /** It is at home here, whatever was to become of it. On the catalog's loop. */
-    void stay() {
-        context.commands().loop().send(home, run, () -> {
-            if (departure != null) {
-                departure = null;
-                core.stay(home.nowMillis());
-            }
         });
     }
 
@@ -439,7 +412,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     private void onPublish(Message message) {
-        if (acceptsMessages()) {
+        if (deletion.isOpen()) {
             core.publish(message, null, home.nowMillis());
             settle();
         } else if (deletion.isProposed()) {
@@ -452,7 +425,7 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
     }
 
     private void onPublishTracked(Publication publication) {
-        if (acceptsMessages()) {
+        if (deletion.isOpen()) {
             core.publish(publication.message(), new Ticket(publication, home), home.nowMillis());
             settle();
         } else if (deletion.isProposed()) {
@@ -460,10 +433,6 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
         } else {
             publication.answer(home, queue.isDeleted() ? PublishOutcome.DELETED : PublishOutcome.UNREACHABLE);
         }
-    }
-
-    private boolean acceptsMessages() {
-        return deletion.isOpen() && (departure == null || !departure.isClosed());
     }
 
     private record Ticket(Publication publication, Loop home) implements PublishTicket {
@@ -507,13 +476,10 @@ final class LocalQueue implements QueuePort, QueueOutput, LogListener {
 
     /** After each piece of work: asks to be woken when the queue's next deadline comes, unless an earlier alarm is set. */
     private void settle() {
-        if (departure != null) {
-            gets.answerEmpty();
-            departure.goOn();
-        } else if (!deletion.isProposed()) {
+        if (!deletion.isProposed()) {
             gets.answer();
         }
-        memory.update(core, departure != null, home.nowMillis());
+        memory.update(core, home.nowMillis());
         long deadline = core.nextDeadline();
         if (deadline < alarmMillis) {
             alarmMillis = deadline;

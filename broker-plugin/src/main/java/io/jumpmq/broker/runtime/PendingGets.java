@@ -43,13 +43,6 @@ final class PendingGets {
         }
     }
 
-    /** The queue is moving, and has no messages for them here. */
-    void answerEmpty() {
-        while (!waiting.isEmpty()) {
-            reply(new Fetched(null, queue.ready()));
-        }
-    }
-
     private void reply(Fetched fetched) {
         Get get = waiting.remove();
         home.send(get.from, get.answer, new QueueReply.Answered<>(fetched));

@@ -58,7 +58,7 @@ final class QueueMemory {
     }
 
     /** Called after each piece of the queue's work. */
-    void update(MessageQueue queue, boolean isMoving, long nowMillis) {
+    void update(MessageQueue queue, long nowMillis) {
         boolean isAlarmed =
                 queue.takeMayPageOut() && budget.isSpent(); // The alarm has paged out only what was ready then.
         long keep = isAlarmed ? 0 : budget.keepBytes();
@@ -71,10 +71,10 @@ final class QueueMemory {
             reportedBytes = footprint;
             budget.add(change);
         }
-        throttle(queue, isMoving, nowMillis);
+        throttle(queue, nowMillis);
     }
 
-    private void throttle(MessageQueue queue, boolean isMoving, long now) {
+    private void throttle(MessageQueue queue, long now) {
         if (now - sampledMillis >= SAMPLE_MILLIS) {
             long deliveries = queue.counters().delivered() + queue.counters().deliveredNoAck();
             long weight = 1 + queue.readyBytes() / Math.max(1, queue.ready()) / LARGE_BYTES;
@@ -85,7 +85,7 @@ final class QueueMemory {
             sampledMillis = now;
             throttleBytes = budget.throttleBytes();
         }
-        boolean isBehind = (now < fastUntilMillis || isMoving)
+        boolean isBehind = now < fastUntilMillis
                 && (long) queue.ready() * Message.OVERHEAD_BYTES + queue.readyBytes() > throttleBytes;
         if (isBehind != throttled) {
             throttled = isBehind;

@@ -1,7 +1,6 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -10,20 +9,24 @@ import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.metrics.DropCounters;
 import java.util.Set;
-import java.util.function.Supplier;
 
 /** Where queues run. Asked on the catalog's loop. */
 public interface QueuePlacement {
     /** All run here. */
-    QueuePlacement HERE = (queue, site, here) -> here.get();
+    QueuePlacement HERE = new QueuePlacement() {};
 
-    /**
-     * The port of a queue that came to be, or has come to another home.
-     *
-     * @param site where its messages are
-     * @param here has it run here; not to be called where that is elsewhere
-     */
-    QueuePort place(QueueRecord queue, QueueSite site, Supplier<QueuePort> here);
+    /** The port of a new queue, for its whole life. */
+    default QueuePort place(QueueRecord queue, QueueRegistry here) {
+        return here.run(queue);
+    }
+
+    /** A queue has another leader, or other replicas. */
+    default void changed(QueueRecord queue, QueueRegistry here) {}
+
+    /** A queue is gone. */
+    default void deleted(QueueRecord queue, QueueRegistry here) {
+        here.discard(queue);
+    }
 
     /** Where its broker and it count dropped messages. Asked once. */
     default DropCounters drops() {

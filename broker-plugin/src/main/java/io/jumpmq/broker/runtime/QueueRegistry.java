@@ -2,13 +2,14 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.CatalogActor;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.MessageQueue;
-import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.WriteBehind;
 import io.jumpmq.metrics.NodeCounters;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,50 +55,71 @@ public final class QueueRegistry {
 
     // Catalog changes, on the catalog's loop.
 
-    /** Returns the port of a queue's messages at one of its sites, and starts the queue if that site is here. */
-    public QueuePort open(QueueRecord queue, QueueSite site) {
-        QueuePort port = placement.place(queue, site, () -> runHere(queue, site));
-        newestQueue = Math.max(newestQueue, site.id()); // Last, so that a thread that sees the id finds the queue.
+    /** Returns the port of a new queue. */
+    public QueuePort declared(QueueRecord queue) {
+        QueuePort port = placement.place(queue, this);
+        newestQueue =
+                Math.max(newestQueue, queue.site().id()); // Last, so that a thread that sees the id finds the queue.
         return port;
     }
 
-    /** Queues are assigned to the loops round robin. */
-    private QueuePort runHere(QueueRecord queue, QueueSite site) {
-        context.counters().events().count(NodeCounters.Event.QUEUE_CREATED);
-        List<Loop> loops = context.loops();
-        LocalQueue started = new LocalQueue(context, queue, site.id(), loops.get((int) (site.id() % loops.size())));
-        local.put(site.id(), started);
-        return started;
+    /** A queue has another leader, or other replicas. */
+    public void changed(QueueRecord queue) {
+        placement.changed(queue, this);
+        newestQueue = Math.max(newestQueue, queue.site().id());
     }
 
-    /** A queue has another home, or its move has advanced. */
-    public QueuePort placed(QueueRecord queue) {
-        MovedQueue moved =
-                queue.port() instanceof MovedQueue known ? known : new MovedQueue(context, queue, queue.port());
-        moved.follow();
-        return moved;
-    }
-
+    /** A queue is gone. */
     public void deleted(QueueRecord queue) {
-        if (queue.port() instanceof MovedQueue moved) {
-            moved.deleted(context.commands().loop());
-        } else {
-            close(queue.site().id(), queue.port());
-        }
+        placement.deleted(queue, this);
     }
 
-    /** Discards what a queue has at one of its sites. */
-    void close(long site, QueuePort port) {
-        if (local.remove(site) != null) {
+    /** Runs a queue without replicas here, directly on the store's log. */
+    public QueueLeader run(QueueRecord queue) {
+        long storeId = queue.site().id();
+        Loop loop = loopOf(queue);
+        QueueLeader leader = lead(queue, storeId, listener -> context.store().open(storeId, loop, listener));
+        LogListener.Recovered recovered = context.store().recovered(storeId, queue.settings());
+        loop.submit(found -> leader.start(found, 0), recovered);
+        return leader;
+    }
+
+    /** Discards a deleted queue's port, and its messages if it runs here. */
+    void discard(QueueRecord queue) {
+        remove(queue.site().id());
+        queue.port().deleted(context.commands().loop());
+    }
+
+    // Leaders.
+
+    /** The loop of a queue's replica on this node, in every role. */
+    public Loop loopOf(QueueRecord queue) {
+        return context.loops().get((int) (queue.id() % context.loops().size()));
+    }
+
+    /** Creates and registers a queue's leader. The caller starts it, and passes the log's callbacks on to it. */
+    public QueueLeader lead(QueueRecord queue, long storeId, MessageLog log) {
+        return lead(queue, storeId, listener -> log);
+    }
+
+    private QueueLeader lead(QueueRecord queue, long storeId, Function<LogListener, MessageLog> open) {
+        context.counters().events().count(NodeCounters.Event.QUEUE_CREATED);
+        LocalQueue leader = new LocalQueue(context, queue, loopOf(queue), open);
+        local.put(storeId, leader);
+        return leader;
+    }
+
+    /** Unregisters a leader. */
+    public void remove(long storeId) {
+        if (local.remove(storeId) != null) {
             context.counters().events().count(NodeCounters.Event.QUEUE_DELETED);
         }
-        port.deleted(context.commands().loop());
     }
 
     // Lookups.
 
     /** A queue that runs here, by its id; null: none does. */
-    public @Nullable QueuePort localQueue(long id) {
+    public @Nullable QueueLeader localQueue(long id) {
         return local.get(id);
     }
 
@@ -108,11 +131,6 @@ public final class QueueRegistry {
     /** The highest queue id that this node's catalog has seen. */
     public long newestQueue() {
         return newestQueue;
-    }
-
-    /** How much of a moving queue is still on its former node; null: it is not moving. */
-    public @Nullable QueueFigures rest(QueueRecord queue) {
-        return queue.port() instanceof MovedQueue moved ? moved.rest() : null;
     }
 
     /** Whether queues may run on other nodes. */

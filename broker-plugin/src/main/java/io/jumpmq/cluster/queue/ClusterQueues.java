@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.broker.runtime.QueueRegistry;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.metrics.DropCounters;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 
 /**
  * The queues of a cluster, each of which runs on its home node: those of other nodes are reached over links, and so do others reach those that run here.
@@ -81,7 +81,8 @@ public final class ClusterQueues implements QueuePlacement {
     }
 
     @Override
-    public QueuePort place(QueueRecord queue, QueueSite site, Supplier<QueuePort> here) {
+    public QueuePort place(QueueRecord queue, QueueRegistry here) {
+        QueueSite site = queue.site();
         NodeId node = site.node().node();
         if (!node.equals(self.node())) {
             Home home = home(node);
@@ -92,7 +93,7 @@ public final class ClusterQueues implements QueuePlacement {
         boolean isOver = !queue.isRecoverable() && !site.node().equals(self);
         return isOver
                 ? new UnreachableQueue(queue.name(), () -> drops.count(DropReason.QUEUE_DELETED, queue, 1))
-                : here.get();
+                : here.run(queue);
     }
 
     @Override

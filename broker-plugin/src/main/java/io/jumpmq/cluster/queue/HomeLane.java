@@ -16,7 +16,6 @@ import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
-import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
@@ -110,11 +109,6 @@ final class HomeLane implements LaneHandler {
     /** @param publication null: its publisher wants no answer */
     void publish(RemoteQueue queue, Message message, @Nullable Publication publication) {
         publishes.write(begin(Order.PUBLISH, queue.id()), queue, message, publication);
-        outbox.end();
-    }
-
-    void take(RemoteQueue queue, Transfer transfer, Publication publication) {
-        publishes.write(begin(Order.TAKE, queue.id()), queue, transfer, publication);
         outbox.end();
     }
 

@@ -6,12 +6,10 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.queue.ConfirmWindow;
-import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.metrics.DropReason;
@@ -91,20 +89,13 @@ final class HostedPublishes implements ConfirmWindow.Output {
         outbox.wake();
     }
 
-    /** Of a queue that has its home here now, a message from where it was. */
+    /** Publishes a message that a node of an earlier version moves here. It gets a new position and expiry. */
     void take(QueuePort queue, ByteBuf in) {
         int start = in.readerIndex();
-        long position = in.readLong();
-        int acquiredCount = in.readInt();
-        int deliveryCount = in.readInt();
-        long expiresAtMillis = in.readLong();
-        long after = in.readLong();
+        in.skipBytes(3 * Long.BYTES + 2 * Integer.BYTES);
         Message message = reader.read(in);
         receivedBytes += in.readerIndex() - start;
-        queue.take(
-                loop,
-                new Transfer(new Delivery(message, position, 0, acquiredCount, deliveryCount), expiresAtMillis, after),
-                new Publication(message, nextNumber(), 1, loop, settlement));
+        queue.publish(loop, new Publication(message, nextNumber(), 1, loop, settlement));
         outbox.wake();
     }
 

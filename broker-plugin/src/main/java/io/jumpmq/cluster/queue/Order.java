@@ -3,7 +3,7 @@ package io.jumpmq.cluster.queue;
 /** What a home is told by another node, each with the queue that it is about. */
 enum Order {
     PUBLISH,
-    /** To take over a message of a queue that was elsewhere. */
+    /** A message of a moving queue. Only nodes of earlier versions send it. */
     TAKE,
     SUBSCRIBE,
     CREDIT,

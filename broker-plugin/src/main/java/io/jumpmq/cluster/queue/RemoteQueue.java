@@ -20,7 +20,6 @@ import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
-import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -75,16 +74,6 @@ final class RemoteQueue implements QueuePort {
             unreachable.publish(from, publication);
         } else {
             lane.publish(this, publication.message(), publication);
-        }
-    }
-
-    @Override
-    public void take(Loop from, Transfer transfer, Publication publication) {
-        HomeLane lane = home.lane(from);
-        if (lane == null) {
-            unreachable.take(from, transfer, publication);
-        } else {
-            lane.take(this, transfer, publication);
         }
     }
 

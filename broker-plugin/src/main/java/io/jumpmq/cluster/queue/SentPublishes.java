@@ -2,11 +2,9 @@ package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueLag;
-import io.jumpmq.broker.queue.Transfer;
 import io.jumpmq.broker.queue.UnackedDeliveries;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.jumpmq.metrics.DropReason;
@@ -66,20 +64,6 @@ final class SentPublishes {
         } else {
             open.add(new Sent(queue, publication, loop.nowMillis()));
         }
-    }
-
-    /** A message that goes to its queue's new home. */
-    void write(ByteBuf out, RemoteQueue queue, Transfer transfer, Publication publication) {
-        int start = out.writerIndex();
-        Delivery delivery = transfer.delivery();
-        out.writeLong(delivery.position());
-        out.writeInt(delivery.acquiredCount());
-        out.writeInt(delivery.deliveryCount());
-        out.writeLong(transfer.expiresAtMillis());
-        out.writeLong(transfer.after());
-        writer.write(out, delivery.message());
-        count(out.writerIndex() - start);
-        open.add(new Sent(queue, publication, loop.nowMillis()));
     }
 
     /** A direct reply; nobody hears what becomes of it. */

@@ -20,7 +20,6 @@ import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
-import io.jumpmq.broker.queue.Transfer;
 import java.util.List;
 
 /** A queue that nobody can reach from here: whoever asks is told so at once. */
@@ -49,11 +48,6 @@ final class UnreachableQueue implements QueuePort {
 
     @Override
     public void publish(Loop from, Publication publication) {
-        publication.answer(from, PublishOutcome.UNREACHABLE);
-    }
-
-    @Override
-    public void take(Loop from, Transfer transfer, Publication publication) {
         publication.answer(from, PublishOutcome.UNREACHABLE);
     }
 

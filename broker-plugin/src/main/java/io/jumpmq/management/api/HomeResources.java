@@ -77,10 +77,10 @@ final class HomeResources {
     /** What of a queue is not at home yet; null: all is. */
     static @Nullable Map<String, @Nullable Object> move(Node node, QueueRecord queue) {
         QueueMove move = queue.move();
-        QueueFigures rest = node.broker().queues().rest(queue);
-        if (move == null || rest == null) {
+        if (move == null) {
             return null;
         }
+        QueueFigures rest = queue.port().figures();
         NodeId from = move.from().node().node();
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("from", name(node, from));

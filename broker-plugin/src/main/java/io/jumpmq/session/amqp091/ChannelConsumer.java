@@ -64,7 +64,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
             FieldTable arguments,
             Receiver<ConsumeOutcome> outcomes) {
         this.queueRecord = queueRecord;
-        this.queue = queueRecord.port().home();
+        this.queue = queueRecord.port();
         this.loop = channel.loop();
         this.terms = terms;
         this.tag = terms.tag().getBytes(UTF_8);

@@ -92,7 +92,7 @@ final class ChannelSettling {
                 .vhost()
                 .requireQueue(name)
                 .requireAccess(connection.context().id());
-        Unacked.Source source = new Unacked.Fetching(queue, queue.port().home());
+        Unacked.Source source = new Unacked.Fetching(queue, queue.port());
         source.queue().get(loop, get.noAck(), connection.awaiting(channel.number(), reply -> {
             connection.during(Method.BasicGet.ID);
             onFetched(source, get.noAck(), reply.orThrow(queue));

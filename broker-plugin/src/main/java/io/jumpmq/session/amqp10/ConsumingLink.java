@@ -118,7 +118,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 .vhost()
                 .requireQueue(name)
                 .requireAccess(session.connection().context().id());
-        this.queue = record.port().home();
+        this.queue = record.port();
         this.maxMessageSize = MaxMessageSize.of(link);
         this.presettled = link.getRemoteSenderSettleMode() == SenderSettleMode.SETTLED;
         // A message that may prove too large stays in its queue until it is written.

@@ -99,21 +99,6 @@ class QuorumPriorityTest {
     }
 
     @Test
-    void aMovingQueueHandsOverInTheOrderOfPublishing() {
-        publish("n1 u1 n2 u2");
-        test.queue.pageOut(0);
-        test.queue.dismiss();
-        List<Long> positions = new ArrayList<>();
-        for (int i = 0; i < 4; i++) {
-            while (test.queue.awaitsLoad(test.now)) {
-                log.answerAll();
-            }
-            positions.add(test.queue.transfer(i - 1, test.now).delivery().position());
-        }
-        assertThat(positions).containsExactly(0L, 1L, 2L, 3L);
-    }
-
-    @Test
     void atAStopThePassedBacklogDoesNotCountAsDelivered() {
         publish("n1 n2 u1 u2");
         test.acknowledge(fetch());

@@ -262,16 +262,6 @@ class WriteBehindLogTest {
     }
 
     /** A former home hands a message over once more, and waits for all that the queue has taken. */
-    @Test
-    void whoWaitsBehindAMessageThatIsNeverWrittenIsAnswered() {
-        learn(0, 0);
-        Delivery delivery = publish("a", MANY);
-        test.queue.take(new Transfer(delivery, Long.MAX_VALUE, -1), ticket("a", 0), test.now);
-        acknowledge(delivery);
-
-        assertThat(confirmed).containsExactly("a", "a");
-    }
-
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void eachIsConfirmedOnceAndOnlyWhenItIsSafe(long seed) {

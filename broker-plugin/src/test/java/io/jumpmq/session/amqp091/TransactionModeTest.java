@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VolatileCatalogLog;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.broker.runtime.QueueRegistry;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
@@ -26,10 +29,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TransactionModeTest {
     private final List<Publication> unanswered = new ArrayList<>();
     private final SteppedBroker broker = new SteppedBroker(
-            SteppedBroker.alone(),
-            TestIds.NODE,
-            new VolatileCatalogLog(),
-            loops -> (queue, site, here) -> slow(here.get()));
+            SteppedBroker.alone(), TestIds.NODE, new VolatileCatalogLog(), loops -> new QueuePlacement() {
+                @Override
+                public QueuePort place(QueueRecord queue, QueueRegistry here) {
+                    return slow(here.run(queue));
+                }
+            });
     private final SteppedClient client = broker.connect(ConnectionSettings.DEFAULT);
 
     /** The same queue, but that it is the test that answers publishers. */

@@ -78,7 +78,7 @@ class AlarmTest {
 
     @Test
     void inAClusterTheFirstMessageForTheNodeWaitsAndShutsTheWindow() throws Exception {
-        QueuePlacement clustered = (queue, site, here) -> here.get();
+        QueuePlacement clustered = new QueuePlacement() {};
         talk = new Conversation(FrameClient.node(Simulation.inOrder(0), Conversation.QUEUE, clustered), 1);
         raiseAlarm();
         talk.fill(0);
