@@ -86,7 +86,7 @@ final class DeadLettering {
     void die(QueueEntry entry, DeathReason reason) {
         counters.died(reason);
         output.died(reason);
-        entry.death = reason;
+        entry.setDeath(reason);
         if (atLeastOnce || isBehind() || !hasCredit()) {
             storage.recordDeath(entry);
         }
@@ -111,7 +111,7 @@ final class DeadLettering {
     }
 
     private void send(QueueEntry entry) {
-        DeathReason reason = Objects.requireNonNull(entry.death);
+        DeathReason reason = Objects.requireNonNull(entry.death());
         if (!hasExchange) {
             output.dropped(reason);
             storage.forget(entry);
@@ -142,7 +142,7 @@ final class DeadLettering {
 
     /** A dead letter is to be sent again, unless it has been purged. */
     void failed(QueueEntry entry, long nowMillis) {
-        if (entry.death == null) {
+        if (entry.death() == null) {
             return;
         }
         if (atLeastOnce && kept.contains(entry)) {

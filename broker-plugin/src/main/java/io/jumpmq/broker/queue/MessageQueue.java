@@ -571,7 +571,7 @@ public final class MessageQueue {
                 // Its dead letter may have to wait across a restart. It lies among ready messages, so the log must know
                 // it as dead.
                 storage.store(entry, null);
-                entry.death = DeathReason.MAXLEN;
+                entry.setDeath(DeathReason.MAXLEN);
                 storage.recordDeath(entry);
             }
             die(entry, DeathReason.MAXLEN);

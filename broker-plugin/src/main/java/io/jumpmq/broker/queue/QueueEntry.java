@@ -9,9 +9,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There is one of these for each message that a queue has in memory: 56 bytes, fields in this order for their reason only.
  */
-public final class QueueEntry {
+public sealed class QueueEntry {
     /** For {@link #expiresAtMillis}: never. */
     static final long NEVER = Long.MAX_VALUE;
+
+    private static final DeathReason[] DEATHS = DeathReason.values();
 
     private Message message;
     private final long position;
@@ -28,8 +30,10 @@ public final class QueueEntry {
     boolean persistent;
     /** Whether its headers are counted among those that take memory. */
     boolean headersCounted;
-    /** Why it died, until its dead letter is safe. */
-    @Nullable DeathReason death;
+    /** Whether its header has changed since it was enqueued. */
+    boolean annotated;
+    /** The ordinal of {@link #death()}, or -1. A reference would make the entry larger. */
+    private byte death = -1;
 
     @Nullable QueueConsumer consumer;
 
@@ -43,6 +47,34 @@ public final class QueueEntry {
         this.priority = (byte) priority;
     }
 
+    /** An entry that is larger only if it has a stamp. */
+    static QueueEntry of(Message message, long position, long expiresAtMillis, int priority, @Nullable Stamp stamp) {
+        return stamp == null
+                ? new QueueEntry(message, position, expiresAtMillis, priority)
+                : new Stamped(message, position, expiresAtMillis, priority, stamp);
+    }
+
+    /** Identifies its publish; null unless that may be sent again. */
+    public @Nullable Stamp stamp() {
+        return null;
+    }
+
+    /** An immutable copy, as a log stores it. */
+    public LogListener.Stored stored(boolean isPersistent) {
+        return new LogListener.Stored(
+                position, message, expiresAtMillis, deliveryCount, death(), isPersistent, annotated, stamp());
+    }
+
+    /** Why it died, until its dead letter is safe. */
+    @Nullable DeathReason death() {
+        return death < 0 ? null : DEATHS[death];
+    }
+
+    @SuppressWarnings("EnumOrdinal") // The value stays in this object.
+    void setDeath(@Nullable DeathReason reason) {
+        death = (byte) (reason == null ? -1 : reason.ordinal());
+    }
+
     public Message message() {
         return message;
     }
@@ -50,6 +82,7 @@ public final class QueueEntry {
     /** Has it say something else before its body. */
     void annotate(MessageHeader header) {
         message = new Message(message.exchange(), message.routingKey(), header, message.body());
+        annotated = true;
     }
 
     /** Its place among all messages of its queue, in the order of publishing. A requeued entry goes back to it. */
@@ -85,5 +118,19 @@ public final class QueueEntry {
     /** Size of the body in bytes. */
     int bodyBytes() {
         return message.bodyBytes();
+    }
+
+    private static final class Stamped extends QueueEntry {
+        private final Stamp stamp;
+
+        Stamped(Message message, long position, long expiresAtMillis, int priority, Stamp stamp) {
+            super(message, position, expiresAtMillis, priority);
+            this.stamp = stamp;
+        }
+
+        @Override
+        public Stamp stamp() {
+            return stamp;
+        }
     }
 }

@@ -112,14 +112,15 @@ final class QueueStorage {
 
     /** If a stored message has died, notes that in the log, so that it is not delivered after a restart. */
     void recordDeath(QueueEntry entry) {
-        if (entry.logged && entry.death != null) {
-            log.died(entry, entry.death);
+        DeathReason death = entry.death();
+        if (entry.logged && death != null) {
+            log.died(entry, death);
         }
     }
 
     /** If a stored message is ready again, notes that in the log. With priorities, its position does not tell that after a restart. */
     void recordReturn(QueueEntry entry) {
-        if (entry.logged && entry.redelivered() && entry.death == null) {
+        if (entry.logged && entry.redelivered() && entry.death() == null) {
             entry.deliveryCount = Math.max(1, entry.deliveryCount);
             log.returned(entry);
         }
@@ -167,7 +168,7 @@ final class QueueStorage {
     /** A message is gone. No crash can lose it any more, so its publisher need not wait for the log. */
     void forget(QueueEntry entry) {
         release(entry);
-        entry.death = null;
+        entry.setDeath(null);
         if (entry.logged) {
             entry.logged = false;
             log.delete(entry.position());
@@ -219,12 +220,14 @@ final class QueueStorage {
 
     /** A message is in memory again. */
     QueueEntry loaded(LogListener.Stored stored, int priority, Sum part) {
-        QueueEntry entry = new QueueEntry(stored.message(), stored.position(), stored.expiresAtMillis(), priority);
+        QueueEntry entry =
+                QueueEntry.of(stored.message(), stored.position(), stored.expiresAtMillis(), priority, stored.stamp());
+        entry.annotated = stored.annotated();
         entry.logged = true;
         entry.persistent = isPersistent(stored.message());
         entry.acquiredCount = stored.deliveryCount();
         entry.deliveryCount = stored.deliveryCount();
-        entry.death = stored.death();
+        entry.setDeath(stored.death());
         countHeaders(entry);
         countPagedOut(-1, -entry.bodyBytes(), entry.persistent, part);
         return entry;
