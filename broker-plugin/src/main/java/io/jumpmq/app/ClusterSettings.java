@@ -8,9 +8,8 @@ import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Option;
 import io.jumpmq.config.Settings;
 import io.jumpmq.transport.Tls;
-import java.io.IOException;
+import io.jumpmq.transport.TlsSettings.ClientCertificate;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param listen where it listens for other nodes
  * @param host under which name they find it
  * @param secret what all of them know; null: certificates alone prove who belongs to it
- * @param tls the files that links use TLS with; null: they are plain
+ * @param tls the certificates of its links; null: they are plain
  * @param discovery where it looks for the other nodes
  * @param expectedSize how many nodes a dynamic discovery must list before this node founds a cluster; empty: unknown
  * @param pausesInMinority whether clients are turned away while too few nodes are reached
@@ -37,7 +36,7 @@ record ClusterSettings(
         InetSocketAddress listen,
         String host,
         @Nullable ClusterSecret secret,
-        @Nullable TlsFiles tls,
+        @Nullable Tls tls,
         Discovery discovery,
         Optional<Integer> expectedSize,
         boolean pausesInMinority,
@@ -49,9 +48,6 @@ record ClusterSettings(
     private static final String EVERYWHERE = "0.0.0.0";
     private static final List<Option<String>> TLS_FILES =
             List.of(ClusterOptions.CERTIFICATES, ClusterOptions.KEY, ClusterOptions.AUTHORITIES);
-
-    /** In PEM. */
-    record TlsFiles(Path certificates, Path key, Path authorities) {}
 
     /**
      * What the settings want; null: a node on its own.
@@ -76,7 +72,7 @@ record ClusterSettings(
         SecretSource secrets = new SecretSource(settings, environment);
         List<String> peerKeys = peerKeys(settings);
         boolean usesTls = TLS_FILES.stream().anyMatch(settings::isSet);
-        TlsFiles tls = usesTls ? attempt(problems, () -> tls(settings)) : null;
+        Tls tls = usesTls ? attempt(problems, () -> tls(settings)) : null;
         Address port = settings.find(ClusterOptions.PORT).orElse(new Address("", DEFAULT_PORT));
         if (port.isNone() && !peerKeys.isEmpty()) {
             problems.add(
@@ -174,16 +170,12 @@ record ClusterSettings(
         };
     }
 
-    private static TlsFiles tls(Settings settings) {
-        List<Path> given = TLS_FILES.stream()
-                .flatMap(file -> settings.find(file).stream())
-                .map(Path::of)
-                .toList();
-        if (given.size() < TLS_FILES.size()) {
+    private static Tls tls(Settings settings) {
+        if (!TLS_FILES.stream().allMatch(settings::isSet)) {
             throw new IllegalArgumentException("inter-node TLS requires all of "
                     + String.join(", ", TLS_FILES.stream().map(Option::key).toList()));
         }
-        return new TlsFiles(given.get(0), given.get(1), given.get(2));
+        return TlsLoader.load(settings, TLS_FILES, ClusterOptions.TLS, ClientCertificate.REQUIRED);
     }
 
     private static boolean pauses(Settings settings) {
@@ -211,12 +203,9 @@ record ClusterSettings(
                 settings.get(ClusterOptions.EXCLUSIVE_QUEUE_TIMEOUT));
     }
 
-    /** Reads the files for TLS; null: links are plain. */
-    @Nullable SSLContext tlsContext() throws IOException {
-        return tls == null
-                ? null
-                : Tls.load(tls.certificates(), tls.key(), tls.authorities(), true, true)
-                        .context();
+    /** Null: links are plain. */
+    @Nullable SSLContext tlsContext() {
+        return tls == null ? null : tls.context();
     }
 
     /** The same for a node that joins the cluster of that one, whatever it was to do before. */

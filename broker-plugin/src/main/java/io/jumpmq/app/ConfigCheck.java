@@ -95,7 +95,6 @@ final class ConfigCheck {
         if (cluster == null) {
             return;
         }
-        passes(cluster::tlsContext);
         if (missing != null && cluster.discovery().mayFound()) {
             requireWritable(ClusterOptions.SECRET_FILE.key(), missing, false);
         } else if (missing != null) {

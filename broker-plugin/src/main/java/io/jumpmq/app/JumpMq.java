@@ -23,6 +23,7 @@ import io.jumpmq.session.amqp091.Amqp091;
 import io.jumpmq.session.amqp10.Amqp10;
 import io.jumpmq.store.DiskStore;
 import io.jumpmq.store.StoreSettings;
+import io.jumpmq.transport.CertificateWatch;
 import io.jumpmq.transport.Tls;
 import io.jumpmq.value.AmqpException;
 import java.io.IOException;
@@ -69,6 +70,7 @@ public final class JumpMq implements AutoCloseable {
 
     private final Builder settings;
     private final LiveSettings live;
+    private final CertificateWatch certificates;
     private final LoginGuard guard = new LoginGuard(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
 
     /** Those for AMQP, then those for HTTP; the former keep their ports when the broker is stopped for a while. */
@@ -87,16 +89,25 @@ public final class JumpMq implements AutoCloseable {
     private JumpMq(Builder settings) throws IOException {
         this.settings = settings;
         this.live = new LiveSettings(settings.settings);
+        this.certificates = new CertificateWatch(settings.allTls());
         List<Listener> wanted = settings.listeners();
         for (Listener listener :
                 Stream.concat(wanted.stream(), settings.http.stream()).toList()) {
             listener.requireFree(); // Else a node joins its cluster, serves clients, and ends then.
         }
-        RunningBroker started = run(wanted);
+        certificates.start(); // A node may wait long for its peers, and its certificate may be the reason.
+        RunningBroker started;
+        try {
+            started = run(wanted);
+        } catch (IOException | RuntimeException | Error e) {
+            certificates.close();
+            throw e;
+        }
         this.amqp = started.listeners();
         try {
             serve(started);
         } catch (IOException | RuntimeException | Error e) {
+            certificates.close();
             started.close();
             throw e;
         }
@@ -147,6 +158,7 @@ public final class JumpMq implements AutoCloseable {
         String defaultQueueType = "";
         int defaultDeliveryLimit = -1;
         boolean writesBehind = true;
+        boolean proxyProtocol;
         final List<byte[]> definitions = new ArrayList<>();
 
         @Nullable ClusterSettings cluster;
@@ -189,6 +201,12 @@ public final class JumpMq implements AutoCloseable {
 
         Builder listen(Listener listener) {
             (listener.service() == Listener.Service.AMQP ? more : http).add(listener);
+            return this;
+        }
+
+        /** Whether AMQP connections must begin with a PROXY protocol header, version 1 or 2; false by default. */
+        public Builder proxyProtocol(boolean required) {
+            proxyProtocol = required;
             return this;
         }
 
@@ -425,6 +443,13 @@ public final class JumpMq implements AutoCloseable {
             return new Authenticator(broker.catalog()::user, loopbackUsers, mechanisms, guard);
         }
 
+        private List<Tls> allTls() {
+            Stream<Tls> listeners =
+                    Stream.concat(more.stream(), http.stream()).flatMap(listener -> Stream.ofNullable(listener.tls()));
+            return Stream.concat(listeners, Stream.ofNullable(cluster == null ? null : cluster.tls()))
+                    .toList();
+        }
+
         private List<Listener> listeners() {
             List<Listener> all = new ArrayList<>();
             if (port >= 0) {
@@ -636,6 +661,11 @@ public final class JumpMq implements AutoCloseable {
         administer(new Command.DeletePolicy(vhost, name, false));
     }
 
+    /** Reads the TLS files of all listeners and links again. */
+    void reloadCertificates() {
+        certificates.reload();
+    }
+
     RunningBroker running() {
         RunningBroker running = broker;
         if (running == null) {
@@ -670,6 +700,7 @@ public final class JumpMq implements AutoCloseable {
         }
         closed = true;
         LOG.info("Stopping the node");
+        certificates.close();
         HttpServers servers = this.servers;
         if (servers != null) {
             RunningBroker.stop("the HTTP API", servers::close);

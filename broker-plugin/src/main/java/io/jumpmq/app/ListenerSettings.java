@@ -7,12 +7,10 @@ import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
 import io.jumpmq.config.TlsOptions;
 import io.jumpmq.transport.Tls;
+import io.jumpmq.transport.TlsSettings.ClientCertificate;
 import java.net.InetSocketAddress;
-import java.nio.file.FileSystemException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -113,29 +111,11 @@ record ListenerSettings(Settings settings, @Nullable String host) {
     }
 
     private Tls tls(Option<Address> port, TlsOptions options) {
-        Path certificates = file(options.certificates());
-        Path key = file(options.key());
-        if (certificates == null || key == null) {
+        if (!settings.isSet(options.certificates()) || !settings.isSet(options.key())) {
             throw new IllegalArgumentException(port.key() + " needs "
                     + options.certificates().key() + " and " + options.key().key());
         }
-        try {
-            return Tls.load(
-                    certificates,
-                    key,
-                    file(options.authorities()),
-                    options.verifies(settings),
-                    settings.get(options.require()));
-        } catch (FileSystemException e) {
-            String keys = options.files().stream()
-                    .filter(option -> Path.of(e.getFile()).equals(file(option)))
-                    .map(Option::key)
-                    .collect(Collectors.joining(", "));
-            throw new IllegalArgumentException(keys + " = " + e.getMessage(), e);
-        }
-    }
-
-    private @Nullable Path file(Option<String> option) {
-        return settings.find(option).map(Path::of).orElse(null);
+        ClientCertificate clients = ClientCertificate.of(options.verifies(settings), settings.get(options.require()));
+        return TlsLoader.load(settings, options.files(), options.tuning(), clients);
     }
 }

@@ -414,7 +414,7 @@ final class RunningBroker implements AutoCloseable {
         }
         report.at("starting the listeners");
         for (Listener listener : wanted) {
-            listeners.add(listener.at(server.listen(listener.address(), listener.tls())));
+            listeners.add(listener.at(server.listen(listener.address(), listener.tls(), settings.proxyProtocol)));
         }
         node.broker().queues().resumeExpiry();
     }

@@ -302,7 +302,7 @@ final class ServerCommand implements Callable<Integer> {
         settings.find(Options.THREADS).ifPresent(builder::threads);
         builder.defaultDeliveryLimit(settings.get(Options.DEFAULT_DELIVERY_LIMIT));
         builder.writeBehind(settings.get(Options.STORE_WRITE_BEHIND));
-        builder.port(-1);
+        builder.port(-1).proxyProtocol(settings.get(Options.PROXY_PROTOCOL));
         new ListenerSettings(settings, host).wanted().forEach(builder::listen);
         settings.find(Options.CLUSTER_NAME).ifPresent(builder::clusterName);
         String name = NodeName.of(settings);

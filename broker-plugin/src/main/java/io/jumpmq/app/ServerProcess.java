@@ -5,9 +5,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Has the process end in order when it is told to, also while the server still starts, and with the code that it is to have. */
 final class ServerProcess {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
+
     /** A start that takes longer to end is cut off: what was confirmed is safe, as after a crash. */
     private static final long START_SECONDS = 5;
 
@@ -18,6 +22,13 @@ final class ServerProcess {
 
     ServerProcess() {
         Runtime.getRuntime().addShutdownHook(onSignal);
+        HangupSignal.handle(this::reload);
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // A reload logs its failures.
+    private void reload() {
+        LOG.info("Received SIGHUP: reloading TLS certificates, if any are configured");
+        start.thenAccept(JumpMq::reloadCertificates);
     }
 
     /** Completed when there is no use in waiting for a start any more. */

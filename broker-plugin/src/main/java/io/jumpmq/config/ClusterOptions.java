@@ -95,10 +95,12 @@ public final class ClusterOptions {
             "certfile", "This node's certificate chain, in PEM format. Setting it enables mutual TLS between nodes.");
 
     public static final Option<String> KEY =
-            file("keyfile", "The private key of this node's certificate, in PEM format (PKCS #8, unencrypted).");
+            file("keyfile", "The private key of this node's certificate, in PEM format.");
 
     public static final Option<String> AUTHORITIES =
             file("cacertfile", "The CA certificates used to verify other nodes, in PEM format.");
+
+    public static final TlsTuning TLS = TlsTuning.under("cluster.ssl_options");
 
     private static Option<String> file(String name, String meaning) {
         return new Option<>("cluster.ssl_options." + name, Kind.text("a file path"), null, meaning);
@@ -186,6 +188,10 @@ public final class ClusterOptions {
                 CERTIFICATES,
                 KEY,
                 AUTHORITIES,
+                TLS.password(),
+                TLS.versions(),
+                TLS.ciphers(),
+                TLS.depth(),
                 DISCOVERY,
                 NODES,
                 DNS_NAME,

@@ -130,6 +130,10 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
                 text -> text);
     }
 
+    static Kind<String> textOrEmpty(String what) {
+        return new Kind<>(what, text -> text, text -> text);
+    }
+
     static Kind<String> pattern() {
         return new Kind<>("a regular expression", text -> NamePattern.of(text).text(), text -> text);
     }

@@ -26,7 +26,7 @@ final class ListenerAliases {
             "Whether management.listener.port (15672 unless set) uses TLS. management.listener.ssl_opts is then the older"
                     + " name of management.ssl.");
 
-    private static final TlsOptions TLS = TlsOptions.under("management.listener.ssl_opts");
+    static final TlsOptions TLS = TlsOptions.under("management.listener.ssl_opts");
 
     private static final Option<String> NO_METRICS = new Option<>(
             "prometheus.tcp.listener",
@@ -43,24 +43,26 @@ final class ListenerAliases {
         return all;
     }
 
-    /** The values that the aliases give to their counterparts. */
-    static Map<Option<?>, Object> resolve(Settings settings) {
-        Map<Option<?>, Object> implied = new LinkedHashMap<>();
+    /** The values that the aliases give to their counterparts, by member name. */
+    static Map<Option<?>, Map<String, ?>> resolve(Settings settings) {
+        Map<Option<?>, Map<String, ?>> implied = new LinkedHashMap<>();
         HttpOptions management = Options.MANAGEMENT;
         if (settings.get(SECURED)) {
-            implied.put(management.tlsPort(), settings.find(PORT).orElse(new Address("", 15_672)));
-            settings.find(HOST).ifPresent(host -> implied.put(management.tlsHost(), host));
+            implied.put(management.tlsPort(), Map.of("", settings.find(PORT).orElse(new Address("", 15_672))));
+            implied.put(management.tlsHost(), settings.members(HOST));
             for (int i = 0; i < TLS.all().size(); i++) {
-                Option<?> counterpart = management.tls().all().get(i);
-                settings.find(TLS.all().get(i)).ifPresent(value -> implied.put(counterpart, value));
+                implied.put(
+                        management.tls().all().get(i),
+                        settings.members(TLS.all().get(i)));
             }
         } else {
-            settings.find(PORT).ifPresent(port -> implied.put(management.port(), port));
-            settings.find(HOST).ifPresent(host -> implied.put(management.host(), host));
+            implied.put(management.port(), settings.members(PORT));
+            implied.put(management.host(), settings.members(HOST));
         }
         if (settings.isSet(NO_METRICS)) {
-            implied.put(Options.PROMETHEUS.port(), Address.NONE);
+            implied.put(Options.PROMETHEUS.port(), Map.of("", Address.NONE));
         }
+        implied.values().removeIf(Map::isEmpty);
         return implied;
     }
 }

@@ -41,6 +41,13 @@ public final class Options {
 
     public static final TlsOptions TLS_OPTIONS = TlsOptions.under("ssl_options");
 
+    public static final Option<Boolean> PROXY_PROTOCOL = new Option<>(
+            "proxy_protocol",
+            Kind.truth(),
+            false,
+            "Whether AMQP and AMQPS connections must begin with a PROXY protocol header (version 1 or 2), which "
+                    + "gives the client's address. Only the proxy should be able to reach these listeners.");
+
     public static final Option<String> DEFAULT_USER = new Option<>(
             "default_user", Kind.text("a name"), "guest", "The user created when a broker starts for the first time.");
 
@@ -351,7 +358,7 @@ public final class Options {
 
     /** In the order of the reference page. Families come after the keys that look like their members. */
     static final List<Option<?>> ALL = Stream.<List<Option<?>>>of(
-                    List.of(TCP, NO_TCP, MORE_TCP, TLS, NO_TLS, MORE_TLS),
+                    List.of(TCP, NO_TCP, MORE_TCP, TLS, NO_TLS, MORE_TLS, PROXY_PROTOCOL),
                     TLS_OPTIONS.all(),
                     List.of(
                             DEFAULT_USER,
@@ -423,7 +430,14 @@ public final class Options {
     static final Set<Option<?>> SECRETS = Set.of(DEFAULT_USER, DEFAULT_PASSWORD, DEFAULT_VHOST);
 
     /** Never shown. */
-    static final Set<Option<?>> PASSWORDS = Set.of(DEFAULT_PASSWORD, LoginOptions.ANONYMOUS_PASSWORD);
+    static final Set<Option<?>> PASSWORDS = Set.of(
+            DEFAULT_PASSWORD,
+            LoginOptions.ANONYMOUS_PASSWORD,
+            TLS_OPTIONS.tuning().password(),
+            MANAGEMENT.tls().tuning().password(),
+            PROMETHEUS.tls().tuning().password(),
+            ListenerAliases.TLS.tuning().password(),
+            ClusterOptions.TLS.password());
 
     private Options() {}
 

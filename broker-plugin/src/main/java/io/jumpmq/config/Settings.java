@@ -3,6 +3,7 @@ package io.jumpmq.config;
 import io.jumpmq.text.TextFile;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -11,12 +12,17 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * What was set, and where nothing was, what holds then. Of several sources the later ones count: file, environment, command
  * line.
  */
 public final class Settings {
+    /** Sorts 2 before 10. */
+    static final Comparator<String> NUMERIC_ORDER =
+            Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
+
     private final Map<Option<?>, Map<String, Object>> values;
     private final Problems problems;
 
@@ -142,7 +148,7 @@ public final class Settings {
         public Settings buildLeniently() {
             Settings settings = new Settings(values, problems);
             ListenerAliases.resolve(settings)
-                    .forEach((option, value) -> values.putIfAbsent(option, new LinkedHashMap<>(Map.of("", value))));
+                    .forEach((option, members) -> values.putIfAbsent(option, new LinkedHashMap<>(members)));
             new AccessRestrictions(settings, unsupported, problems).check();
             warnAboutPasswords();
             return settings;
@@ -224,6 +230,13 @@ public final class Settings {
     /** As {@link #find}, for options of which something always holds. */
     public <T> T get(Option<T> option) {
         return find(option).orElseThrow(() -> new NoSuchElementException(option.key()));
+    }
+
+    /** The values of a numbered family, in the order of their numbers. */
+    public <T> List<T> list(Option<T> family) {
+        Map<String, T> sorted = new TreeMap<>(NUMERIC_ORDER);
+        sorted.putAll(members(family));
+        return List.copyOf(sorted.values());
     }
 
     /** What was set of a family, by the members' own names. */

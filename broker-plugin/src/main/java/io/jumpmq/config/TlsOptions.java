@@ -1,6 +1,7 @@
 package io.jumpmq.config;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * What TLS takes, for listeners of one kind.
@@ -16,16 +17,15 @@ public record TlsOptions(
         Option<String> key,
         Option<String> authorities,
         Option<String> verify,
-        Option<Boolean> require) {
+        Option<Boolean> require,
+        TlsTuning tuning) {
     private static final String VERIFY = "verify_peer";
 
     /** Under RabbitMQ's names, which are the same behind any prefix. */
     static TlsOptions under(String prefix) {
         return new TlsOptions(
                 file(prefix + ".certfile", "The server certificate chain, in PEM format."),
-                file(
-                        prefix + ".keyfile",
-                        "The private key of the server certificate, in PEM format (PKCS #8, unencrypted)."),
+                file(prefix + ".keyfile", "The private key of the server certificate, in PEM format."),
                 file(prefix + ".cacertfile", "The CA certificates used to verify client certificates, in PEM format."),
                 new Option<>(
                         prefix + ".verify",
@@ -36,7 +36,8 @@ public record TlsOptions(
                         prefix + ".fail_if_no_peer_cert",
                         Kind.truth(),
                         false,
-                        "Whether clients without a certificate are rejected. Applies only with verify_peer."));
+                        "Whether clients without a certificate are rejected. Applies only with verify_peer."),
+                TlsTuning.under(prefix));
     }
 
     private static Option<String> file(String key, String meaning) {
@@ -44,7 +45,8 @@ public record TlsOptions(
     }
 
     List<Option<?>> all() {
-        return List.of(certificates, key, authorities, verify, require);
+        return Stream.concat(Stream.of(certificates, key, authorities, verify, require), tuning.all().stream())
+                .toList();
     }
 
     /** Those that name a file. */

@@ -94,7 +94,7 @@ public final class Authenticator {
     private Outcome admitted(@Nullable User user, String name, Peer peer) {
         if (user == null) {
             return Outcome.refused("unknown user '" + name + "'");
-        } else if (loopbackUsers.contains(name) && !peer.address().isLoopbackAddress()) {
+        } else if (loopbackUsers.contains(name) && !peer.isLocal()) {
             return Outcome.refused("user '" + name + "' can only connect via localhost, not from "
                     + peer.address().getHostAddress() + " (see loopback_users)");
         }

@@ -6,8 +6,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Who is at the other end, as far as the connection itself tells. */
 public interface Peer {
-    /** The client's own address: it decides whether that is on this machine. */
+    /** The client's own address. */
     InetAddress address();
+
+    /** Whether it connects from this machine. */
+    default boolean isLocal() {
+        return address().isLoopbackAddress();
+    }
 
     /** Whether it comes through TLS. */
     boolean isSecured();

@@ -16,7 +16,6 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
-import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -59,6 +58,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
     private final Connections open;
     private final AtomicLong ids = new AtomicLong();
     private final Set<ConnectionHandler> connections = ConcurrentHashMap.newKeySet();
+    private final Set<Channel> awaitingHeader = ConcurrentHashMap.newKeySet();
     private final Map<Long, ConnectionHandler> byNumber = new ConcurrentHashMap<>();
     private final List<Channel> listeners = new ArrayList<>();
     private volatile boolean isPaused;
@@ -96,11 +96,11 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
      *
      * @param address port 0 takes a free one
      * @param tls null: plainly
+     * @param proxied whether every connection begins with a PROXY protocol header
      * @return the port
      * @throws IOException when the address cannot be had
      */
-    public int listen(InetSocketAddress address, @Nullable Tls tls) throws IOException {
-        SslContext context = tls == null ? null : tls.netty();
+    public int listen(InetSocketAddress address, @Nullable Tls tls, boolean proxied) throws IOException {
         ChannelFuture bound = new ServerBootstrap()
                 .group(loops.group())
                 .channel(EventLoops.serverChannel())
@@ -114,7 +114,11 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        accept(channel, context);
+                        if (proxied) {
+                            acceptProxied(channel, tls);
+                        } else {
+                            accept(channel, tls);
+                        }
                     }
                 })
                 .bind(address)
@@ -138,21 +142,39 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
         isPaused = false;
     }
 
-    private void accept(Channel channel, @Nullable SslContext tls) {
+    private boolean admits(Channel channel) {
         if (isPaused) {
             channel.close();
-            return;
+            return false;
         }
-        if (connections.size() >= maxConnections) {
+        if (connections.size() + awaitingHeader.size() >= maxConnections) {
             LOG.warn(
                     "Connection from {} refused: the limit of {} connections is reached (connection_max)",
                     channel.remoteAddress(),
                     maxConnections);
             channel.close();
+            return false;
+        }
+        return true;
+    }
+
+    private void acceptProxied(Channel channel, @Nullable Tls tls) {
+        if (admits(channel)) {
+            awaitingHeader.add(channel);
+            channel.closeFuture().addListener(closed -> awaitingHeader.remove(channel));
+            ProxyHeader.await(channel, settings.handshakeMillis(), () -> {
+                awaitingHeader.remove(channel);
+                accept(channel, tls);
+            });
+        }
+    }
+
+    private void accept(Channel channel, @Nullable Tls tls) {
+        if (!admits(channel)) {
             return;
         }
         if (tls != null) {
-            channel.pipeline().addLast(tls.newHandler(channel.alloc()));
+            channel.pipeline().addLast(tls.newServerHandler());
         }
         long number = ids.incrementAndGet();
         ConnectionHandler connection = new ConnectionHandler(
@@ -202,6 +224,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
     @Override
     public void close() {
         listeners.forEach(listener -> listener.close().awaitUninterruptibly());
+        awaitingHeader.forEach(Channel::close);
         loops.settle(1, GOODBYE_MILLIS); // Whoever was let in at the last moment is among the connections then.
         connections.forEach(
                 connection -> connection.shutDown("broker forced connection closure with reason 'shutdown'"));

@@ -120,7 +120,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     public void channelActive(ChannelHandlerContext ctx) {
         context = ctx;
         all.add(this);
-        InetSocketAddress address = (InetSocketAddress) ctx.channel().remoteAddress();
+        SocketPeer peer = new SocketPeer(ctx.channel());
+        InetSocketAddress address = peer.source();
         who = address.getAddress().getHostAddress() + ":" + address.getPort();
         ConnectionContext born = new ConnectionContext(
                 new ConnectionId(broker.incarnation(), id),
@@ -128,9 +129,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
                 broker,
                 authenticator,
                 loop.nowMillis(),
-                new SocketPeer(ctx.channel()),
-                ConnectionInfo.Socket.name(
-                        address, (InetSocketAddress) ctx.channel().localAddress()),
+                peer,
+                ConnectionInfo.Socket.name(address, peer.destination()),
                 settings,
                 properties,
                 this,
@@ -326,10 +326,11 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (ctx == null || connection == null) {
             return null;
         }
+        SocketPeer peer = new SocketPeer(ctx.channel());
         return connection.describe(new ConnectionInfo.Socket(
-                (InetSocketAddress) ctx.channel().remoteAddress(),
-                (InetSocketAddress) ctx.channel().localAddress(),
-                new SocketPeer(ctx.channel()).tls(),
+                peer.source(),
+                peer.destination(),
+                peer.tls(),
                 counters.receivedBytes(),
                 counters.reads(),
                 counters.sentBytes(),

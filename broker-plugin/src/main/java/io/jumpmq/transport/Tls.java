@@ -1,87 +1,64 @@
 package io.jumpmq.transport;
 
-import io.jumpmq.text.TextException;
-import io.jumpmq.text.TextFile;
-import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.JdkSslContext;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
-import java.io.ByteArrayInputStream;
+import io.jumpmq.transport.TlsSettings.ClientCertificate;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** A server's certificate and key as they were in their files: what a listener shows until it is closed. */
+/** The certificate, key and CAs of a listener or of a node's links. A running broker reloads them when their files change. */
 public final class Tls {
-    private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
-
-    /** Between two of them there may be anything: what certificates say in words, the key. */
-    private static final Pattern CERTIFICATE =
-            Pattern.compile("-----BEGIN (?:X509 )?CERTIFICATE-----[^-]+-----END (?:X509 )?CERTIFICATE-----");
-
-    private static final Pattern CERTIFICATE_START = Pattern.compile("(?m)^-----BEGIN (?:X509 )?CERTIFICATE-----");
-
-    private final Chain certificates;
-    private final @Nullable Chain authorities;
-    private final JdkSslContext context;
+    private final TlsSettings settings;
     private final SSLParameters parameters;
+    private final SSLContext context;
+    private volatile Loaded loaded;
 
     /**
      * The certificates of a file.
      *
      * @param certificates in the file's order
      */
-    public record Chain(Path file, List<X509Certificate> certificates) {
-        private static Chain read(Path file) throws FileSystemException {
-            List<X509Certificate> certificates = new ArrayList<>();
-            String text = text(file);
-            Matcher matcher = CERTIFICATE.matcher(text);
-            try {
-                CertificateFactory factory = CertificateFactory.getInstance("X.509");
-                while (matcher.find()) {
-                    certificates.add((X509Certificate) factory.generateCertificate(pem(matcher.group())));
-                }
-            } catch (CertificateException e) {
-                throw unusable(file, "cannot parse a certificate in the file: " + e.getMessage(), e);
-            }
-            if (certificates.isEmpty()) {
-                throw unusable(file, "the file contains no PEM certificate", null);
-            }
-            if (CERTIFICATE_START.matcher(text).results().count() > certificates.size()) {
-                throw unusable(file, "a certificate in the file is truncated", null);
-            }
-            return new Chain(file, List.copyOf(certificates));
+    public record Chain(Path file, List<X509Certificate> certificates) {}
+
+    /** One consistent state of the files. */
+    private record Loaded(
+            List<PemFile> files, Chain own, @Nullable Chain authorities, SSLContext context) {
+        Instant expiry() {
+            return own.certificates.get(0).getNotAfter().toInstant();
         }
     }
 
-    private Tls(Chain certificates, @Nullable Chain authorities, JdkSslContext context, SSLParameters parameters) {
-        this.certificates = certificates;
-        this.authorities = authorities;
-        this.context = context;
-        this.parameters = parameters;
+    private Tls(TlsSettings settings, Loaded loaded) {
+        this.settings = settings;
+        this.loaded = loaded;
+        this.parameters = settings.suites().parameters();
+        if (settings.clients() == ClientCertificate.REQUIRED) {
+            parameters.setNeedClientAuth(true);
+        } else {
+            parameters.setWantClientAuth(settings.clients() == ClientCertificate.OPTIONAL);
+        }
+        this.context = new ReloadingContext(() -> this.loaded.context, parameters);
     }
 
     /**
-     * Reads the files.
+     * Reads the files, for TLS 1.2 and 1.3 with Java's cipher suites.
      *
      * @param certificates the server's chain, PEM
-     * @param key its private key, PEM with PKCS #8
+     * @param key its unencrypted private key, PEM
      * @param authorities whose clients' certificates are trusted, PEM; null: those that Java trusts
      * @param verify whether certificates that clients show are checked
      * @param require whether they must show one
@@ -89,83 +66,113 @@ public final class Tls {
      */
     public static Tls load(Path certificates, Path key, @Nullable Path authorities, boolean verify, boolean require)
             throws FileSystemException {
-        Chain own = Chain.read(certificates);
-        Chain trusted = authorities == null ? null : Chain.read(authorities);
-        InputStream chain = pem(text(certificates));
-        InputStream privateKey = pem(text(key));
+        return load(new TlsSettings(
+                certificates,
+                key,
+                "",
+                authorities,
+                ClientCertificate.of(verify, require),
+                CipherSuites.DEFAULT,
+                TlsSettings.DEFAULT_DEPTH));
+    }
+
+    /**
+     * Reads the files that the settings name.
+     *
+     * @throws FileSystemException naming the file that cannot be used
+     */
+    public static Tls load(TlsSettings settings) throws FileSystemException {
+        return new Tls(settings, parse(settings, read(settings)));
+    }
+
+    private static List<PemFile> read(TlsSettings settings) throws FileSystemException {
+        List<PemFile> files = new ArrayList<>();
+        for (Path path : settings.files()) {
+            files.add(PemFile.read(path));
+        }
+        return files;
+    }
+
+    /** The files are in the order of {@link TlsSettings#files}. */
+    private static Loaded parse(TlsSettings settings, List<PemFile> files) throws FileSystemException {
+        Chain own = chain(files.get(0));
+        Chain authorities = settings.authorities() == null ? null : chain(files.get(2));
+        PrivateKey key = files.get(1).privateKey(settings.password(), own);
         try {
-            SslContextBuilder builder = SslContextBuilder.forServer(chain, privateKey)
-                    .sslProvider(SslProvider.JDK)
-                    .protocols(PROTOCOLS);
-            if (trusted != null) {
-                builder.trustManager(trusted.certificates);
-            }
-            if (KeyMatch.isMismatch(text(key), own.certificates.get(0))) {
-                throw unusable(key, "the private key does not match the first certificate in " + certificates, null);
-            }
-            SSLParameters parameters = new SSLParameters(null, PROTOCOLS);
-            if (verify && require) {
-                builder.clientAuth(ClientAuth.REQUIRE);
-                parameters.setNeedClientAuth(true);
-            } else if (verify) {
-                builder.clientAuth(ClientAuth.OPTIONAL);
-                parameters.setWantClientAuth(true);
-            }
-            return new Tls(own, trusted, (JdkSslContext) builder.build(), parameters);
-        } catch (IllegalArgumentException | SSLException e) {
-            throw unusable(
-                    key,
-                    "the file contains no unencrypted PKCS #8 private key in PEM format; convert it with: openssl pkcs8 "
-                            + "-topk8 -nocrypt -in " + key + " -out key.pk8.pem",
-                    e);
+            SSLContext context = SSLContext.getInstance("TLS");
+            TrustManager peers =
+                    new PeerVerifier(authorities == null ? null : authorities.certificates, settings.depth());
+            context.init(keyManagers(key, own), new TrustManager[] {peers}, null);
+            return new Loaded(files, own, authorities, context);
+        } catch (GeneralSecurityException | IOException e) {
+            throw PemFile.unusable(
+                    own.file, "each certificate in the file must be followed by its issuer's: " + e.getMessage(), e);
         }
     }
 
-    private static InputStream pem(String text) {
-        return new ByteArrayInputStream(text.getBytes(StandardCharsets.US_ASCII));
+    private static Chain chain(PemFile file) throws FileSystemException {
+        return new Chain(file.path(), file.certificates());
     }
 
-    /** Bytes that are not UTF-8 do no harm in the comments around PEM's blocks. */
-    private static String text(Path file) throws FileSystemException {
-        try {
-            return TextFile.read(file).lines().stream()
-                    .map(line -> line.text().strip())
-                    .collect(Collectors.joining("\n"));
-        } catch (TextException e) {
-            throw unusable(file, String.valueOf(e.getMessage()), e);
-        } catch (NoSuchFileException e) {
-            throw unusable(file, "no such file", e);
-        } catch (IOException e) {
-            throw unusable(file, "the file is not readable: check its permissions", e);
+    private static KeyManager[] keyManagers(PrivateKey key, Chain own) throws GeneralSecurityException, IOException {
+        char[] noPassword = {};
+        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+        store.load(null, null);
+        store.setKeyEntry("own", key, noPassword, own.certificates.toArray(X509Certificate[]::new));
+        KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        factory.init(store, noPassword);
+        return factory.getKeyManagers();
+    }
+
+    /** The files as they are on disk now. */
+    List<PemFile> readFiles() throws FileSystemException {
+        return read(settings);
+    }
+
+    /** The files as they were when they were last loaded. */
+    List<PemFile> loadedFiles() {
+        return loaded.files;
+    }
+
+    /**
+     * Uses these files for new connections. Open connections are not affected.
+     *
+     * @throws FileSystemException when they cannot be used; the previous ones then stay in use
+     */
+    void replace(List<PemFile> files, Instant now) throws FileSystemException {
+        Loaded next = parse(settings, files);
+        if (next.expiry().isBefore(now) && loaded.expiry().isAfter(now)) {
+            throw PemFile.unusable(next.own.file, "the certificate expired at " + next.expiry(), null);
         }
+        loaded = next;
     }
 
-    private static FileSystemException unusable(Path file, String why, @Nullable Throwable cause) {
-        FileSystemException exception = new FileSystemException(file.toString(), null, why);
-        exception.initCause(cause);
-        return exception;
+    Instant expiry() {
+        return loaded.expiry();
     }
 
     /** What the server shows. */
     public Chain certificates() {
-        return certificates;
+        return loaded.own;
     }
 
     /** Whose clients' certificates are trusted; null: those that Java trusts. */
     public @Nullable Chain authorities() {
-        return authorities;
+        return loaded.authorities;
     }
 
-    SslContext netty() {
+    SslHandler newServerHandler() {
+        SSLEngine engine = context.createSSLEngine();
+        engine.setUseClientMode(false);
+        return new SslHandler(engine);
+    }
+
+    /** Its engines have the {@link #parameters} and the latest certificates. */
+    public SSLContext context() {
         return context;
     }
 
-    /** For engines that are also given the {@link #parameters}. */
-    public SSLContext context() {
-        return context.context();
-    }
-
-    /** Protocols, and whether clients have to show a certificate. */
+    /** Protocols, cipher suites, and whether clients have to show a certificate. */
     public SSLParameters parameters() {
         return parameters;
     }

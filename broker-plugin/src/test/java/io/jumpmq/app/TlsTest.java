@@ -164,7 +164,7 @@ class TlsTest {
         refused(none, server.key(), null, none + ": no such file");
         refused(text, server.key(), null, text + ": the file contains no PEM certificate");
         refused(server.certificate(), none, null, none + ": no such file");
-        refused(server.certificate(), server.certificate(), null, "no unencrypted PKCS #8 private key");
+        refused(server.certificate(), server.certificate(), null, "contains no PEM private key");
         refused(server.certificate(), server.key(), text, text + ": the file contains no PEM certificate");
         refused(directory, server.key(), null, directory + ": the file is not readable");
     }

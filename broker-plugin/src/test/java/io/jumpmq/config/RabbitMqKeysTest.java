@@ -54,8 +54,10 @@ class RabbitMqKeysTest {
 
     @Test
     void whatDependsOnTheValueIsMissedOnlyForOthers() {
-        assertThat(RabbitMqKeys.verdict("proxy_protocol", "false").kind()).isEqualTo(RabbitMqKeys.Kind.IGNORED);
-        assertThat(RabbitMqKeys.verdict("proxy_protocol", "true").kind()).isEqualTo(RabbitMqKeys.Kind.MISSED);
+        assertThat(RabbitMqKeys.verdict("management.disable_stats", "false").kind())
+                .isEqualTo(RabbitMqKeys.Kind.IGNORED);
+        assertThat(RabbitMqKeys.verdict("management.disable_stats", "true").kind())
+                .isEqualTo(RabbitMqKeys.Kind.MISSED);
         assertThat(RabbitMqKeys.verdict("cluster_formation.node_type", "disc").kind())
                 .as("the longest line counts")
                 .isEqualTo(RabbitMqKeys.Kind.IGNORED);

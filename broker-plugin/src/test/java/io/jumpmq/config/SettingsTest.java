@@ -157,15 +157,15 @@ class SettingsTest {
     @Test
     void whatIsMissedIsAWarningThatSaysWhatOnceForAllItsKeys() throws IOException {
         Settings settings = read(
-                "mqtt.vhost = /\nproxy_protocol = true\nmqtt.prefetch = 5\nauth_backends.1 = ldap\nauth_backends.2 = internal");
+                "mqtt.vhost = /\nmanagement.disable_stats = true\nmqtt.prefetch = 5\nauth_backends.1 = ldap\nauth_backends.2 = internal");
         assertThat(settings.warnings())
                 .extracting(line -> line.replaceAll("[^ ]*conf:", ""))
                 .containsExactly(
                         "1: mqtt.vhost, 3: mqtt.prefetch: not supported: MQTT clients cannot connect",
-                        "2: proxy_protocol: not supported: clients cannot connect through a proxy that sends"
-                                + " PROXY protocol headers",
+                        "2: management.disable_stats: not supported: statistics are always collected",
                         "4: auth_backends.1: not supported: only the internal authentication backend is available");
-        assertThat(read("proxy_protocol = false\nauth_backends.1 = internal").warnings())
+        assertThat(read("management.disable_stats = false\nauth_backends.1 = internal")
+                        .warnings())
                 .as("as it is anyway")
                 .isEmpty();
     }

@@ -107,6 +107,9 @@ class ReadmeIT {
         if (command.contains("management.ssl")) {
             builder.environment().put("JUMPMQ_MANAGEMENT_SSL_PORT", Integer.toString(https));
         }
+        if (server != null) {
+            builder.environment().put("SERVER_PID", Long.toString(server.pid()));
+        }
         builder.environment().put("JUMPMQ_PROMETHEUS_TCP_PORT", "0");
         builder.environment().put("JUMPMQ_URI", "http://localhost:" + http);
         builder.environment().put("JUMPMQ_JAVA_OPTS", "-Djumpmq.interactive=true");

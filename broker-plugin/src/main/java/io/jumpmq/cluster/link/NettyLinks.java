@@ -45,8 +45,6 @@ public final class NettyLinks implements Links, AutoCloseable {
     /** Beyond which strangers are turned away. */
     private static final int MAX_CONNECTIONS = 10_000;
 
-    private static final String[] TLS_VERSIONS = {"TLSv1.3", "TLSv1.2"};
-
     private record Route(Loop loop, Object peer, Service service, int there) {}
 
     private final LinkSockets sockets;
@@ -293,7 +291,6 @@ public final class NettyLinks implements Links, AutoCloseable {
     SSLEngine tlsEngine(boolean isCaller) {
         SSLEngine engine = Objects.requireNonNull(tls).createSSLEngine();
         engine.setUseClientMode(isCaller);
-        engine.setEnabledProtocols(TLS_VERSIONS);
         if (!isCaller) {
             engine.setNeedClientAuth(true);
         }

@@ -1,0 +1,100 @@
+package io.jumpmq.transport;
+
+import java.nio.file.FileSystemException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reloads certificates when their files change. It compares the files' content once a second: file system events miss network mounts,
+ * and the symbolic link that Kubernetes swaps further up the path. Without TLS it starts no thread.
+ */
+public final class CertificateWatch implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
+    private static final long POLL_SECONDS = 1;
+
+    private final List<Watched> watched;
+    private final ScheduledExecutorService poller = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "jumpmq-certificates");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    /** A watch that does not poll yet. */
+    public CertificateWatch(Collection<Tls> all) {
+        watched = all.stream().distinct().map(Watched::new).toList();
+    }
+
+    /** Starts to poll. */
+    @SuppressWarnings("FutureReturnValueIgnored") // A poll logs its failures.
+    public void start() {
+        if (!watched.isEmpty()) {
+            poller.scheduleWithFixedDelay(this::poll, POLL_SECONDS, POLL_SECONDS, TimeUnit.SECONDS);
+        }
+    }
+
+    synchronized void poll() {
+        watched.forEach(Watched::poll);
+    }
+
+    /** Reloads all files now, whether or not they have changed. */
+    public synchronized void reload() {
+        watched.forEach(Watched::reload);
+    }
+
+    @Override
+    public void close() {
+        poller.shutdownNow();
+    }
+
+    private static final class Watched {
+        private final Tls tls;
+
+        /** The files at the previous poll; empty if one was unreadable. */
+        private List<PemFile> seen;
+
+        /** The files that were last loaded or rejected. */
+        private List<PemFile> tried;
+
+        Watched(Tls tls) {
+            this.tls = tls;
+            this.seen = tls.loadedFiles();
+            this.tried = seen;
+        }
+
+        /** Waits until two polls agree: a renewal writes the key and the certificate one after the other. */
+        void poll() {
+            List<PemFile> before = seen;
+            try {
+                seen = tls.readFiles();
+            } catch (FileSystemException e) {
+                seen = List.of();
+            }
+            if (seen.equals(before) && !seen.equals(tried)) {
+                reload();
+            }
+        }
+
+        void reload() {
+            tried = List.of();
+            try {
+                tried = tls.readFiles();
+                tls.replace(tried, Instant.now());
+                LOG.info(
+                        "Reloaded the TLS certificate {}; it expires at {}",
+                        tls.certificates().file(),
+                        tls.expiry());
+            } catch (FileSystemException | RuntimeException e) {
+                LOG.error(
+                        "Cannot reload TLS files: {}. The previous certificate stays in use; it expires at {}",
+                        e.getMessage(),
+                        tls.expiry());
+            }
+        }
+    }
+}

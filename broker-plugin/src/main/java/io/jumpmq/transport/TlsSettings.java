@@ -1,0 +1,53 @@
+package io.jumpmq.transport;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files and handshake rules of a {@link Tls}.
+ *
+ * @param certificates the node's own chain, in PEM format
+ * @param key its private key, in PEM format
+ * @param password decrypts the key, if that is encrypted
+ * @param authorities the CAs that peers are verified against, in PEM format; null: those that Java trusts
+ * @param depth the most intermediate certificates in a peer's chain
+ */
+public record TlsSettings(
+        Path certificates,
+        Path key,
+        String password,
+        @Nullable Path authorities,
+        ClientCertificate clients,
+        CipherSuites suites,
+        int depth) {
+    /** As in RabbitMQ. */
+    static final int DEFAULT_DEPTH = 10;
+
+    /** Whether a server asks its clients for a certificate. */
+    public enum ClientCertificate {
+        NOT_REQUESTED,
+        OPTIONAL,
+        REQUIRED;
+
+        /** From {@code verify = verify_peer} and {@code fail_if_no_peer_cert}. */
+        public static ClientCertificate of(boolean verify, boolean require) {
+            if (!verify) {
+                return NOT_REQUESTED;
+            }
+            return require ? REQUIRED : OPTIONAL;
+        }
+    }
+
+    List<Path> files() {
+        return Stream.concat(Stream.of(certificates, key), Stream.ofNullable(authorities))
+                .toList();
+    }
+
+    /** Leaves the password out. */
+    @Override
+    public String toString() {
+        return files().toString();
+    }
+}
