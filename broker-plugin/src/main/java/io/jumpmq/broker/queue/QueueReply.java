@@ -8,6 +8,9 @@ public sealed interface QueueReply<R> {
     /** It cannot be reached; what it has done of what was asked, nobody can tell. */
     record Unreachable<R>() implements QueueReply<R> {}
 
+    /** The request reached a node that does not lead the queue, and had no effect. */
+    record NotLeader<R>() implements QueueReply<R> {}
+
     /**
      * The answer.
      *

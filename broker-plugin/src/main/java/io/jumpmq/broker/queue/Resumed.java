@@ -1,0 +1,15 @@
+package io.jumpmq.broker.queue;
+
+import java.util.List;
+
+/**
+ * A leader's answer to a {@link Resumption}.
+ *
+ * @param epoch the leader's; 0 if the queue has no replica set
+ * @param nextPosition no later publish gets a lower position
+ * @param consumers the number of each resumed consumer, or {@link #REFUSED} if exclusive use excludes it
+ * @param attempts the {@link Delivery#attempt} by which to settle each claim, or {@link #REFUSED} if the claim is void
+ */
+public record Resumed(long epoch, long nextPosition, List<Long> consumers, List<Integer> attempts) {
+    public static final int REFUSED = 0;
+}
