@@ -1,5 +1,7 @@
 package io.jumpmq.app;
 
+import io.jumpmq.broker.exchange.ModulusHashExchange;
+import io.jumpmq.broker.exchange.RandomExchange;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.plugin.ExchangeType;
 import java.io.IOException;
@@ -23,6 +25,10 @@ final class Plugins implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.plugins");
 
     private final List<ExchangeType> types = new ArrayList<>();
+
+    /** Built-in types that earlier releases left to plugins. Such a plugin takes precedence, so that its keys keep their queues. */
+    private final List<ExchangeType> replaceable = new ArrayList<>();
+
     private final List<PluginJar> jars = new ArrayList<>();
 
     /** Who brings each type, in words. */
@@ -32,8 +38,12 @@ final class Plugins implements AutoCloseable {
 
     private Plugins() {
         for (ExchangeType type : ServiceLoader.load(ExchangeType.class)) {
-            types.add(type);
-            broughtBy.put(type.name(), "JumpMQ itself");
+            if (type instanceof ModulusHashExchange || type instanceof RandomExchange) {
+                replaceable.add(type);
+            } else {
+                types.add(type);
+                broughtBy.put(type.name(), "JumpMQ itself");
+            }
         }
         for (ExchangeType type : LegacyExchangeType.onClassPath()) {
             // A jar that serves several releases offers its type through both interfaces.
@@ -123,7 +133,8 @@ final class Plugins implements AutoCloseable {
 
     /** All types of exchange. */
     List<ExchangeType> types() {
-        return List.copyOf(types);
+        return Stream.concat(replaceable.stream().filter(type -> !broughtBy.containsKey(type.name())), types.stream())
+                .toList();
     }
 
     /** What the jars are, for operators. */

@@ -32,7 +32,8 @@ final class PluginsCommand {
             "rabbitmq_consistent_hash_exchange",
             "rabbitmq_management",
             "rabbitmq_management_agent",
-            "rabbitmq_prometheus");
+            "rabbitmq_prometheus",
+            "rabbitmq_random_exchange");
 
     private final Console console;
 

@@ -94,7 +94,7 @@ class ExchangePluginTest {
 
     /** A history that the bindings alone do not tell: the last one has taken the first one's place. */
     private void declare() throws Exception {
-        channel.exchangeDeclare("sharded", "x-modulus-hash", true, false, Map.of("alternate-exchange", "rest"));
+        channel.exchangeDeclare("sharded", "x-modulus-crc", true, false, Map.of("alternate-exchange", "rest"));
         channel.exchangeDeclare("rest", "fanout", true);
         channel.queueDeclare("rest", true, false, false, null);
         channel.queueBind("rest", "rest", "");
@@ -189,19 +189,19 @@ class ExchangePluginTest {
 
         channel.exchangeDeclarePassive("sharded");
         JsonNode shown = api("exchanges/%2f/sharded");
-        assertThat(shown.path("type").asText()).isEqualTo("x-modulus-hash");
+        assertThat(shown.path("type").asText()).isEqualTo("x-modulus-crc");
         assertThat(shown.path("waits_for_type").asBoolean()).isTrue();
         assertThat(api("exchanges/%2f/sharded/bindings/source")).hasSize(3);
         assertThat(api("exchanges/%2f/rest").has("waits_for_type")).isFalse();
         assertThat(ways().values()).containsOnly("rest");
         assertThat(refusal(c -> c.queueBind("rest", "sharded", "")))
                 .isEqualTo("406 PRECONDITION_FAILED - exchange 'sharded' in vhost '/' has type "
-                        + "'x-modulus-hash', whose plugin is not installed: install the plugin or delete the exchange");
+                        + "'x-modulus-crc', whose plugin is not installed: install the plugin or delete the exchange");
         assertThat(refusal(c -> c.queueUnbind("q1", "sharded", ""))).startsWith("406 PRECONDITION_FAILED - ");
         assertThat(request("POST", "bindings/%2f/e/sharded/q/rest", "{}").statusCode())
                 .isEqualTo(400);
-        assertThat(refusal(c -> c.exchangeDeclare("another", "x-modulus-hash")))
-                .isEqualTo("503 COMMAND_INVALID - unknown exchange type 'x-modulus-hash'");
+        assertThat(refusal(c -> c.exchangeDeclare("another", "x-modulus-crc")))
+                .isEqualTo("503 COMMAND_INVALID - unknown exchange type 'x-modulus-crc'");
         restart();
         assertThat(ways().values()).containsOnly("rest");
 
@@ -232,7 +232,7 @@ class ExchangePluginTest {
 
     @Test
     void mandatoryMessagesReturnFromAnExchangeThatWaits() throws Exception {
-        channel.exchangeDeclare("sharded", "x-modulus-hash", true);
+        channel.exchangeDeclare("sharded", "x-modulus-crc", true);
         channel.queueDeclare("q", true, false, false, null);
         channel.queueBind("q", "sharded", "");
         Files.delete(plugins.resolve("modulus.jar"));
@@ -249,7 +249,7 @@ class ExchangePluginTest {
     void aRefusalIsAnsweredInThePluginsWords() throws Exception {
         declare();
         assertThat(refusal(c -> c.queueBind("q1", "sharded", "", Map.of("n", 1))))
-                .isEqualTo("406 PRECONDITION_FAILED - a binding of an x-modulus-hash exchange has no arguments");
+                .isEqualTo("406 PRECONDITION_FAILED - a binding of an x-modulus-crc exchange has no arguments");
     }
 
     @Test
@@ -323,7 +323,7 @@ class ExchangePluginTest {
                 PluginJars.MODULUS,
                 jars.compiled("ModulusHashExchange", other));
         assertThatThrownBy(this::open)
-                .hasStackTraceContaining("the type 'x-modulus-hash' of the plugin modulus.jar cannot restore exchange "
+                .hasStackTraceContaining("the type 'x-modulus-crc' of the plugin modulus.jar cannot restore exchange "
                         + "'sharded' in vhost '/'");
         jars.modulus(plugins.resolve("modulus.jar"));
         open();
@@ -345,7 +345,8 @@ class ExchangePluginTest {
     void operatorsSeeWhatIsLoaded() throws Exception {
         JsonNode overview = api("overview");
         assertThat(overview.path("exchange_types").findValuesAsText("name"))
-                .containsSubsequence("direct", "fanout", "headers", "topic", "x-consistent-hash", "x-modulus-hash");
+                .containsSubsequence(
+                        "direct", "fanout", "headers", "topic", "x-consistent-hash", "x-modulus-crc", "x-modulus-hash");
         assertThat(overview.path("exchange_types").findValuesAsText("description"))
                 .contains("Modulus hashing exchange", "AMQP topic exchange");
         JsonNode node = api("nodes").get(0);
@@ -373,7 +374,7 @@ class ExchangePluginTest {
         assertThat(run("list", "-m", "-q", "mod.*hash")).isEqualTo("0\nmodulus-hash\n");
         assertThat(run("list", "-E", "-e", "-s", "modulus")).isEqualTo("0\n[E*] modulus-hash 1.0.0\n");
         assertThat(run("list", "-v", "-s", "modulus"))
-                .isEqualTo("0\n[E*] modulus-hash\n     version: 1.0.0\n     exchange_types: [\"x-modulus-hash\"]\n"
+                .isEqualTo("0\n[E*] modulus-hash\n     version: 1.0.0\n     exchange_types: [\"x-modulus-crc\"]\n"
                         + "     file: " + plugins.resolve("modulus.jar") + "\n     routing_failures: 0\n");
         assertThat(run("list", "--formatter", "json", "modulus"))
                 .isEqualTo("0\n{\"format\":\"normal\",\"plugins\":[{\"name\":\"modulus-hash\",\"enabled\":\"enabled\","

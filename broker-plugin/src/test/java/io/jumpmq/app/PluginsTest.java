@@ -69,7 +69,7 @@ class PluginsTest {
                 assertThat(plugin.name()).isEqualTo("modulus-hash");
                 assertThat(plugin.version()).isEqualTo("1.0.0");
                 assertThat(plugin.file()).hasFileName("whatever.jar");
-                assertThat(plugin.exchangeTypes()).containsExactly("x-modulus-hash");
+                assertThat(plugin.exchangeTypes()).containsExactly("x-modulus-crc");
             });
         }
     }

@@ -120,6 +120,7 @@ class ReadmeIT {
     private String here(String command) {
         return command.replaceAll("localhost:5672\\b", "localhost:" + amqp)
                 .replaceAll("amqp://localhost(?!:)", "amqp://localhost:" + amqp)
+                .replaceAll("localhost:15672\\b", "localhost:" + http)
                 .replaceAll("localhost:15671\\b", "localhost:" + https);
     }
 

@@ -51,8 +51,6 @@ final class DefinitionImport {
             "x-federation-upstream",
             "x-jms-topic",
             "x-local-random",
-            "x-modulus-hash",
-            "x-random",
             "x-recent-history",
             "x-super-stream");
 

@@ -1,9 +1,10 @@
 package io.jumpmq.ring.hash;
 
+import java.util.List;
 import java.util.Objects;
 
 /**
- * Erlang's {@code erlang:phash2/1} for binaries and floats, and its values for the few atoms that can be a header's
+ * Erlang's {@code erlang:phash2/1} for binaries, lists of binaries and floats, and its values for the few atoms that can be a header's
  * value: 27 bits. It rests on the 96-bit mix of B. Jenkins, "Hash Functions", Dr. Dobb's Journal, 1997.
  */
 final class Phash2 {
@@ -21,6 +22,8 @@ final class Phash2 {
     private static final int BINARY_START = 0x08d12e65;
 
     private static final int FLOAT_START = 0x6a99b4ac;
+    private static final int LIST_END = 0x3c6ef372;
+    private static final int NIL_TAG = 2;
     private static final int BLOCK = 12;
     private static final int MASK = (1 << 27) - 1;
 
@@ -28,12 +31,26 @@ final class Phash2 {
 
     static long ofBinary(byte[] key, int offset, int length) {
         Objects.checkFromIndexSize(offset, length, key.length);
+        return afterBinary(0, key, offset, length) & MASK;
+    }
+
+    /** Of a list with at least one binary. */
+    static long ofBinaries(List<byte[]> keys) {
+        int hash = 0;
+        for (byte[] key : keys) {
+            hash = afterBinary(hash, key, 0, key.length);
+        }
+        return lastMix(LIST_END + NIL_TAG, LIST_END, hash) & MASK;
+    }
+
+    /** The 32-bit hash of what came before, continued with a binary. */
+    private static int afterBinary(int before, byte[] key, int offset, int length) {
         if (length == 0) {
-            return BINARY_START & MASK;
+            return BINARY_START + before;
         }
         int a = GOLDEN_RATIO;
         int b = GOLDEN_RATIO;
-        int c = BINARY_START;
+        int c = BINARY_START + before;
         int at = offset;
         int left = length;
         for (; left >= BLOCK; left -= BLOCK, at += BLOCK) {
@@ -56,7 +73,7 @@ final class Phash2 {
         a += word(key, at, left);
         b += word(key, at + 4, left - 4);
         c += length + (word(key, at + 8, left - 8) << 8);
-        return lastMix(a, b, c) & MASK;
+        return lastMix(a, b, c);
     }
 
     static long ofDouble(double key) {
