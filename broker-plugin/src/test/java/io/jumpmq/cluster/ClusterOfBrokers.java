@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Whole brokers that agree on one catalog, on one thread and one seed. */
@@ -84,8 +85,14 @@ final class ClusterOfBrokers {
 
     /** One more machine: the first founds the cluster, the others join it. */
     ClusteredNode add() throws IOException {
+        return add(node -> {});
+    }
+
+    /** The same, set up before its first start. */
+    ClusteredNode add(Consumer<ClusteredNode> setUp) throws IOException {
         ClusteredNode node = new ClusteredNode(
                 ++places, simulation, links, invariants, rings, history, commitsPerSnapshot, flaws, random.split());
+        setUp.accept(node);
         nodes.add(node);
         start(node);
         return node;
@@ -147,6 +154,11 @@ final class ClusterOfBrokers {
                 }
             }
         }
+    }
+
+    /** Runs only the first steps of the next moment. */
+    void runPartly(int steps) {
+        simulation.advance(random.nextInt(STEP_MILLIS), steps);
     }
 
     void await(String what, long millis, BooleanSupplier condition) {

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster;
 
+import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.cluster.Cluster;
@@ -16,9 +17,11 @@ import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.SimulatedDisks;
+import io.jumpmq.store.SimulatedStore;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +31,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +51,9 @@ final class ClusteredNode {
     private final SimulatedRaftStore raftStore;
     private SimulatedDisks disks;
     private @Nullable Run run;
+    private int loops = 1;
+    private Duration flushEvery = Duration.ZERO;
+    private Consumer<Catalog> observer = catalog -> {};
 
     ClusteredNode(
             int place,
@@ -124,6 +131,36 @@ final class ClusteredNode {
         started.begin(member);
     }
 
+    /** The number of event loops from the next start on. */
+    void loops(int count) {
+        loops = count;
+    }
+
+    /** Sets {@code store.sync = interval} from the next start on. */
+    void flushEvery(Duration interval) {
+        flushEvery = interval;
+    }
+
+    /** Shows the observer this node's catalog after each log entry. */
+    void observe(Consumer<Catalog> newObserver) {
+        observer = newObserver;
+    }
+
+    SimulatedStore store() {
+        return (SimulatedStore) running().storage.opened;
+    }
+
+    /** Stops or continues the process, as SIGSTOP and SIGCONT do. */
+    void pause(boolean on) {
+        running().paused = on;
+        broker().pause(on);
+        links.pause(place, on);
+    }
+
+    boolean isPaused() {
+        return run != null && run.paused;
+    }
+
     /** How much more its disk takes. */
     void room(long bytes) {
         disks.room(bytes);
@@ -155,15 +192,17 @@ final class ClusteredNode {
         final SimulatedNode node;
         final List<CompletableFuture<?>> owed = new ArrayList<>();
         boolean begun;
+        boolean paused;
 
         Run() throws IOException {
-            NodeStorage opened = disks.open(simulation);
+            NodeStorage opened = disks.open(simulation, flushEvery);
             Links its = links.join(place, opened.incarnation());
             storage = new Storage(opened, its);
             List<ClusterQueues> queues = new ArrayList<>();
             node = new SimulatedNode(
-                    simulation, storage, new SimulatedNode.Shape(1, MEMORY_BYTES, MEMORY_BYTES, loops -> {
-                        queues.add(new ClusterQueues(opened.incarnation(), loops, List.of(BasicFormat.INSTANCE), its));
+                    simulation, storage, new SimulatedNode.Shape(loops, MEMORY_BYTES, MEMORY_BYTES, eventLoops -> {
+                        queues.add(new ClusterQueues(
+                                opened.incarnation(), eventLoops, List.of(BasicFormat.INSTANCE), its));
                         return queues.get(0);
                     }));
             queues.get(0).serve(node.broker(), name());
@@ -250,6 +289,7 @@ final class ClusteredNode {
             ClusterCatalogLog log = (ClusterCatalogLog) made.log();
             raftStore.watch(log);
             log.follow(index -> rings.applied(name(), index, log.catalog()));
+            log.follow(index -> observer.accept(log.catalog()));
             return log;
         }
 

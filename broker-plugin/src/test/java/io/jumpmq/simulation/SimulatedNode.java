@@ -59,6 +59,7 @@ public final class SimulatedNode {
     private final Broker broker;
     private final Authenticator authenticator;
     private boolean restless;
+    private long diskStallsUntilMillis;
 
     /** Starts on what its storage has. */
     public SimulatedNode(Simulation simulation, NodeStorage storage, Shape shape) throws IOException {
@@ -93,7 +94,7 @@ public final class SimulatedNode {
         });
         storage.begin(catalog);
         for (Simulation.Work work : storage.workers()) {
-            workers.add(simulation.actor(() -> !isBroken() && work.step()));
+            workers.add(simulation.actor(() -> !isBroken() && nowMillis() >= diskStallsUntilMillis && work.step()));
         }
         if (storage.isAlone() && !storage.recovered().isEmpty()) {
             releaseEarlierIncarnations();
@@ -168,6 +169,21 @@ public final class SimulatedNode {
     /** The machine's clock jumps. The steady one follows only forward, as when a machine wakes up. */
     public void jumpClock(long millis) {
         loopActors.forEach(actor -> actor.jumpClock(millis));
+    }
+
+    /** The storage's threads do nothing for this long from now on; 0 ends a stall. */
+    public void stallDisk(long millis) {
+        diskStallsUntilMillis = nowMillis() + millis;
+    }
+
+    public boolean isDiskStalled() {
+        return nowMillis() < diskStallsUntilMillis;
+    }
+
+    /** Stops or continues all its threads. */
+    public void pause(boolean on) {
+        loopActors.forEach(actor -> actor.pause(on));
+        workers.forEach(actor -> actor.pause(on));
     }
 
     public boolean step() {

@@ -62,6 +62,7 @@ public final class Simulation {
         private final ArrayDeque<Task> tasks = new ArrayDeque<>();
         private final @Nullable Work work;
         private boolean gone;
+        private boolean paused;
         private long steadyOffsetMillis;
         private long wallOffsetMillis;
 
@@ -92,6 +93,9 @@ public final class Simulation {
 
         /** Does one thing; false when there is nothing to do. */
         public boolean step() {
+            if (paused) {
+                return false;
+            }
             Task next = tasks.poll();
             if (next != null) {
                 next.action.run();
@@ -101,7 +105,12 @@ public final class Simulation {
         }
 
         boolean hasTasks() {
-            return !tasks.isEmpty();
+            return !paused && !tasks.isEmpty();
+        }
+
+        /** While paused it takes no steps, like a stopped process. Its tasks and timers wait. */
+        public void pause(boolean on) {
+            paused = on;
         }
 
         private long next() {
@@ -228,12 +237,24 @@ public final class Simulation {
      * @return as {@link #settle}
      */
     public boolean advance(long millis) {
+        fireTimers(millis);
+        return settle();
+    }
+
+    /** Lets time pass and takes at most this many steps, so that a fault can strike in the middle of the work. */
+    public void advance(long millis, int steps) {
+        fireTimers(millis);
+        for (int i = 0; i < steps; i++) {
+            step();
+        }
+    }
+
+    private void fireTimers(long millis) {
         standStill(millis);
         for (Timer timer = timers.peek(); timer != null && timer.dueMillis <= nowMillis; timer = timers.peek()) {
             timers.remove(timer);
             timer.actor.execute(timer.action);
         }
-        return settle();
     }
 
     /** Time passes and nobody does anything, as when the whole process stands still. */

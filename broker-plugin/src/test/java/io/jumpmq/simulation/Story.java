@@ -7,7 +7,7 @@ import java.util.SplittableRandom;
 
 /** One simulated run in which a seed decides everything. {@link Seeds} runs it and reports a failure. */
 public abstract class Story {
-    private static final int TRACED_STEPS = 30;
+    private static final int TRACED_STEPS = Integer.getInteger("trace", 30);
 
     /** The story's only source of randomness. */
     protected final SplittableRandom random;
@@ -32,7 +32,7 @@ public abstract class Story {
         return "";
     }
 
-    /** Records a step for the failure report. */
+    /** Records a step for the failure report, which shows as many as {@code -Dtrace=N} asks for. */
     protected final void trace(String step) {
         if (trace.size() == TRACED_STEPS) {
             trace.removeLast();

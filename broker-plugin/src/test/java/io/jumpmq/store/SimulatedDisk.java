@@ -134,6 +134,24 @@ public final class SimulatedDisk implements Disk {
         return after;
     }
 
+    /** Only what was flushed: the least that a power loss leaves. */
+    synchronized SimulatedDisk flushed() {
+        SimulatedDisk after = new SimulatedDisk();
+        files.forEach((name, content) -> after.files.put(name, new Content(content.durable.copy())));
+        return after;
+    }
+
+    /** Flips a bit in each place where these bytes are; false if they are nowhere. */
+    synchronized boolean damage(byte[] bytes) {
+        boolean found = false;
+        for (Content content : files.values()) {
+            found |= content.now.damage(bytes);
+            content.durable.damage(bytes);
+        }
+        changes++;
+        return found;
+    }
+
     public synchronized byte[] content(String name) {
         return content(name, files.get(name)).now.array();
     }

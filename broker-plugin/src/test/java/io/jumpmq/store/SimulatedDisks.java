@@ -1,6 +1,9 @@
 package io.jumpmq.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.jumpmq.broker.catalog.CatalogRecorder;
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LogListener.Stored;
@@ -8,13 +11,16 @@ import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.Simulation;
+import io.jumpmq.store.catalog.CatalogRecovery;
 import io.jumpmq.store.catalog.IncarnationFile;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegmentsTest;
 import io.jumpmq.store.messages.SlotReader;
 import io.jumpmq.store.raft.DiskRaftStore;
+import io.jumpmq.store.repair.StoreInspection;
 import io.microraft.persistence.RaftStoreSerializer;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -26,6 +32,8 @@ public final class SimulatedDisks {
     private final SimulatedDisk messages;
     private final SimulatedDisk consensus;
     private boolean limited;
+    private FlushedMessages flushed;
+    private int flushedAt;
 
     private SimulatedDisks(SimulatedDisk catalog, SimulatedDisk messages, SimulatedDisk consensus) {
         this.catalog = catalog;
@@ -48,7 +56,12 @@ public final class SimulatedDisks {
 
     /** Opens a store on them. */
     public NodeStorage open(Simulation simulation) throws IOException {
-        return new SimulatedStore(simulation, catalog, messages, consensus);
+        return open(simulation, Duration.ZERO);
+    }
+
+    /** Opens a store that flushes at this interval; zero: before each confirm. */
+    public SimulatedStore open(Simulation simulation, Duration flushEvery) throws IOException {
+        return new SimulatedStore(simulation, catalog, messages, consensus, flushEvery);
     }
 
     /** Where a store that was opened here keeps its catalog. */
@@ -67,6 +80,39 @@ public final class SimulatedDisks {
         catalog.room(bytes);
         consensus.room(bytes);
         limited = bytes < UNLIMITED;
+    }
+
+    /** From now on no new segment fits on the disk, or every one does. */
+    public void fillMessageDisk(boolean full) {
+        messages.room(full ? 0 : UNLIMITED);
+    }
+
+    /** Flips a bit in each stored message that contains this text; false if none does. */
+    public boolean damage(String text) {
+        return messages.damage(text.getBytes(UTF_8));
+    }
+
+    /** Runs {@code store repair}; true if it found damage. */
+    public boolean repair() throws IOException {
+        try (StoreInspection inspection =
+                StoreInspection.open(() -> {}, new StoreDisks(catalog, messages, consensus))) {
+            return !inspection.repair().isEmpty();
+        }
+    }
+
+    /** The messages that would survive a power loss now. */
+    public FlushedMessages flushed() {
+        if (flushed == null || flushedAt != messages.changes()) {
+            flushed = new FlushedMessages(messages.flushed());
+            flushedAt = messages.changes();
+        }
+        return flushed;
+    }
+
+    /** The catalog that would survive a power loss now. */
+    public List<Change> flushedCatalog() throws IOException {
+        return CatalogRecovery.read(catalog.flushed(), (file, offset, what) -> {})
+                .plain();
     }
 
     public boolean isLimited() {

@@ -32,8 +32,6 @@ public final class SimulatedStore implements NodeStorage {
     private static final int LOOPS = 3;
     private static final long CONNECTION_BYTES = 16 << 20;
     private static final long TICK_NANOS = 10_000_000;
-    private static final StoreSettings SETTINGS =
-            new StoreSettings(4 << 20, Duration.ZERO, 0, 1 << 20, StoreSettings.OnDamage.QUARANTINE);
 
     private final Simulation simulation;
     private final SimulatedDisk messageDisk;
@@ -48,6 +46,7 @@ public final class SimulatedStore implements NodeStorage {
     private final List<Throwable> defects = new ArrayList<>();
     private long nanos;
     private boolean broken;
+    private boolean flushesWait;
 
     /** Runs what it is given when it is told to. */
     private static final class Tasks extends AbstractExecutorService {
@@ -93,19 +92,23 @@ public final class SimulatedStore implements NodeStorage {
     /** Opens what is on these disks. */
     public SimulatedStore(Simulation simulation, SimulatedDisk catalogDisk, SimulatedDisk messageDisk)
             throws IOException {
-        this(simulation, catalogDisk, messageDisk, new SimulatedDisk());
+        this(simulation, catalogDisk, messageDisk, new SimulatedDisk(), Duration.ZERO);
     }
 
     /** One of a node that may belong to a cluster. */
     SimulatedStore(
-            Simulation simulation, SimulatedDisk catalogDisk, SimulatedDisk messageDisk, SimulatedDisk consensusDisk)
+            Simulation simulation,
+            SimulatedDisk catalogDisk,
+            SimulatedDisk messageDisk,
+            SimulatedDisk consensusDisk,
+            Duration flushEvery)
             throws IOException {
         this.simulation = simulation;
         this.messageDisk = messageDisk;
         store = new DiskStore(
                 () -> {},
                 new StoreDisks(catalogDisk, messageDisk, consensusDisk),
-                SETTINGS,
+                new StoreSettings(4 << 20, flushEvery, 0, 1 << 20, StoreSettings.OnDamage.QUARANTINE),
                 List.of(BasicFormat.INSTANCE),
                 new DiskStore.Environment(
                         SEGMENT, (what, failure) -> tasks(what), simulation.nowMillis(), () -> nanos += TICK_NANOS),
@@ -158,9 +161,14 @@ public final class SimulatedStore implements NodeStorage {
         }
     }
 
+    /** While on, the flushing thread does nothing. */
+    public void holdFlushes(boolean on) {
+        flushesWait = on;
+    }
+
     private boolean flush() {
         try {
-            return threads.flush();
+            return !flushesWait && threads.flush();
         } catch (IOException e) {
             broken = true;
             return true;

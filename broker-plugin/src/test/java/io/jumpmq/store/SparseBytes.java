@@ -37,6 +37,18 @@ final class SparseBytes {
         return head;
     }
 
+    /** Flips a bit in each place where these bytes are; false if they are nowhere. */
+    boolean damage(byte[] bytes) {
+        boolean found = false;
+        for (int at = 0; at + bytes.length <= head.length; at++) {
+            if (head[at] == bytes[0] && Arrays.equals(head, at, at + bytes.length, bytes, 0, bytes.length)) {
+                head[at] ^= 1;
+                found = true;
+            }
+        }
+        return found;
+    }
+
     void read(ByteBuffer into, int at) {
         if (at < head.length) {
             into.put(head, at, Math.min(into.remaining(), head.length - at));

@@ -8,7 +8,9 @@ import io.jumpmq.simulation.Simulation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +20,7 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +75,32 @@ public final class SimulatedLinks {
             for (Connection connection : List.copyOf(connections)) {
                 connection.processEnded(node);
             }
+            node.arrivals.forEach(Runnable::run); // Callers that waited are refused.
+        }
+    }
+
+    /** A node's process stops or continues. What arrives meanwhile waits, and it sends no heartbeats. */
+    public void pause(int place, boolean on) {
+        nodes.get(place).pause(on);
+    }
+
+    /** The bytes that a node has sent and its peers have not received yet. */
+    public long unsentBytes(int place) {
+        return connections.stream()
+                .flatMap(connection -> Stream.of(connection.caller, connection.called))
+                .filter(end -> end != null && end.node.place == place && !end.isOver)
+                .mapToLong(end -> end.unsentBytes)
+                .sum();
+    }
+
+    /** Runs an arrival now, or after the arrivals that wait for a paused node. */
+    private void arrive(int place, Runnable arrival) {
+        Node node = nodes.get(place);
+        if (node != null && (node.paused || !node.arrivals.isEmpty())) {
+            node.arrivals.add(arrival);
+            node.actor.execute(() -> node.arrivals.remove().run());
+        } else {
+            arrival.run();
         }
     }
 
@@ -97,11 +126,18 @@ public final class SimulatedLinks {
         private final Simulation.Actor actor = simulation.actor();
         private final Map<Service, LaneAcceptor> acceptors = new EnumMap<>(Service.class);
         private final Map<Route, Backoff> backoffs = new HashMap<>();
+        private final Deque<Runnable> arrivals = new ArrayDeque<>();
+        private boolean paused;
         private boolean gone;
 
         Node(int place, Incarnation self) {
             this.place = place;
             this.self = self;
+        }
+
+        void pause(boolean on) {
+            paused = on;
+            actor.pause(on);
         }
 
         @Override
@@ -195,11 +231,15 @@ public final class SimulatedLinks {
 
         /** Brings something from one place to the other, unless the connection is broken before. */
         void carry(int from, Runnable arrival) {
-            network.send(from, from == callerPlace ? calledPlace : callerPlace, () -> {
-                if (!broken) {
-                    arrival.run();
-                }
-            });
+            int to = from == callerPlace ? calledPlace : callerPlace;
+            network.send(
+                    from,
+                    to,
+                    () -> arrive(to, () -> {
+                        if (!broken) {
+                            arrival.run();
+                        }
+                    }));
         }
 
         @Nullable End otherThan(End end) {
@@ -222,9 +262,9 @@ public final class SimulatedLinks {
 
         void reset() {
             broken = true;
-            caller.over("connection reset");
+            arrive(callerPlace, () -> caller.over("connection reset"));
             if (called != null) {
-                called.over("connection reset");
+                arrive(calledPlace, () -> called.over("connection reset"));
             }
         }
 
