@@ -79,6 +79,17 @@ class LayersTest {
     }
 
     @Test
+    void gossipNeedsOnlyTheJdk() {
+        classes()
+                .that()
+                .resideInAPackage("io.jumpmq.gossip..")
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage("io.jumpmq.gossip..", "java..", "javax.crypto..", "org.jspecify.annotations..")
+                .check(CLASSES);
+    }
+
+    @Test
     void theRimsPackagesDoNotKnowEachOther() {
         slices().matching("io.jumpmq.(transport|management|store|cluster)..")
                 .should()
@@ -119,6 +130,7 @@ class LayersTest {
                 .resideInAnyPackage(
                         "io.jumpmq.ring..",
                         "io.jumpmq.plugin..",
+                        "io.jumpmq.gossip..",
                         "io.jumpmq.value..",
                         "io.jumpmq.amqp..",
                         "io.jumpmq.security..",

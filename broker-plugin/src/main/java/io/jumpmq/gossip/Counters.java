@@ -1,0 +1,28 @@
+package io.jumpmq.gossip;
+
+/** The values of all {@link Counter}s. */
+@SuppressWarnings("EnumOrdinal") // An index in memory only.
+final class Counters {
+    private final long[] values = new long[Counter.values().length];
+
+    void count(Counter counter) {
+        add(counter, 1);
+    }
+
+    void add(Counter counter, long amount) {
+        values[counter.ordinal()] += amount;
+    }
+
+    long get(Counter counter) {
+        return values[counter.ordinal()];
+    }
+
+    /** Runs the caller's code, whose failure must not stop the protocol. */
+    void guard(Runnable handler) {
+        try {
+            handler.run();
+        } catch (RuntimeException e) {
+            count(Counter.HANDLER_FAILURES);
+        }
+    }
+}

@@ -1,0 +1,19 @@
+package io.jumpmq.gossip;
+
+/**
+ * The other end of a datagram.
+ *
+ * @param tag names a member and its generation, so that no other accepts a replay of the datagram
+ */
+record Peer(Address address, int tag) {
+    /** The tag for an unknown member. */
+    static final int ANY = 0;
+
+    static Peer of(Member member) {
+        return new Peer(member.address(), tag(member.id(), member.generation()));
+    }
+
+    static int tag(long id, long generation) {
+        return Checksums.hash(id, generation) | 1;
+    }
+}

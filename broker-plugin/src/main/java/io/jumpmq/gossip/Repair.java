@@ -1,0 +1,90 @@
+package io.jumpmq.gossip;
+
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Finds and pulls what pushes have missed, in the same way for all topics.
+ *
+ * <p>At rest, one probe a period carries each topic's checksum. While a topic is active, after a change or a difference,
+ * this member sends its bucket checksums to two peers in each interval, one from its region and one from anywhere. A
+ * peer answers with the entries of the buckets that differ.
+ */
+final class Repair {
+    /** The limit of one answer. It starts at a random entry, so that repeated answers cover a large difference. */
+    private static final int MAX_ANSWER_BYTES = 8 * Gossip.MAX_DATAGRAM_BYTES;
+
+    private final Context context;
+    private final List<Topic> topics;
+    private long dueMillis;
+
+    Repair(Context context, List<Topic> topics) {
+        this.context = context;
+        this.topics = topics;
+    }
+
+    void sendDigests(Member to) {
+        for (Topic topic : topics) {
+            if (topic.eligible.test(to)) {
+                context.send(
+                        to,
+                        topic.frame(FrameType.DIGEST)
+                                .int32(topic.checksums().total())
+                                .frame());
+            }
+        }
+    }
+
+    long dueMillis() {
+        for (int i = 0; i < topics.size(); i++) {
+            if (topics.get(i).activeUntilMillis() > dueMillis) {
+                return dueMillis;
+            }
+        }
+        return Context.NEVER;
+    }
+
+    void tick(long nowMillis) {
+        dueMillis = nowMillis + context.settings().repairMillis();
+
+        for (Topic topic : topics) {
+            if (topic.activeUntilMillis() > nowMillis) {
+                context.table().pick(2, 1, topic.eligible).forEach(peer -> compare(topic, peer, nowMillis));
+            }
+        }
+    }
+
+    private void compare(Topic topic, Member peer, long nowMillis) {
+        if (context.outbox().allowance(nowMillis) > 0) {
+            context.send(
+                    peer,
+                    topic.checksums().write(topic.frame(FrameType.COMPARE)).frame());
+            topic.comparing(peer, nowMillis);
+        }
+    }
+
+    /** The sender may be the only member that has the difference, so it is asked at once. */
+    void onDigest(Topic topic, FrameReader in, Member sender, long nowMillis) {
+        if (in.int32() != topic.checksums().total()) {
+            topic.activate(nowMillis);
+            compare(topic, sender, nowMillis);
+        }
+    }
+
+    void onCompare(Topic topic, FrameReader in, Member sender, long nowMillis) {
+        int differing = topic.checksums().differing(in);
+        if (differing == 0) {
+            return;
+        }
+        topic.activate(nowMillis);
+        List<Supplier<byte[]>> entries = topic.entries(differing);
+        int start = context.random().nextInt(entries.size() + 1);
+        long left = Math.min(MAX_ANSWER_BYTES, context.outbox().allowance(nowMillis));
+        Peer peer = Peer.of(sender);
+        for (int i = 0; i < entries.size() && left > 0; i++) {
+            byte[] frame = entries.get((start + i) % entries.size()).get();
+            context.outbox().send(peer, frame);
+            left -= frame.length;
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.jumpmq.gossip;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Recognises datagrams that have arrived before, by the newest serial numbers of each sender's newest generation. */
+final class ReplayFilter {
+    /** A datagram that this many later ones of its sender have overtaken is dropped too. */
+    private static final int WINDOW = 16;
+
+    private static final class Window {
+        final long generation;
+        final long[] serials = new long[WINDOW];
+
+        Window(long generation) {
+            this.generation = generation;
+        }
+    }
+
+    /** In the order of their last use. It outlasts the member table, so a forgotten member's datagrams stay void. */
+    private final Map<Long, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** Records a datagram, and returns whether it is new. */
+    boolean admit(long sender, long generation, long serial) {
+        Window window = windows.get(sender);
+        if (window == null || window.generation < generation) {
+            window = new Window(generation);
+            windows.put(sender, window);
+            if (windows.size() > 2 * Gossip.MAX_MEMBERS) {
+                windows.remove(windows.keySet().iterator().next());
+            }
+        }
+        int oldest = 0;
+        for (int i = 0; i < WINDOW; i++) {
+            if (window.serials[i] == serial) {
+                return false;
+            } else if (window.serials[i] < window.serials[oldest]) {
+                oldest = i;
+            }
+        }
+        if (generation < window.generation || serial < window.serials[oldest]) {
+            return false;
+        }
+        window.serials[oldest] = serial;
+        return true;
+    }
+}

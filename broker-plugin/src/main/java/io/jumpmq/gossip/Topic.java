@@ -1,0 +1,67 @@
+package io.jumpmq.gossip;
+
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A set of entries that spreads by push and that {@link Repair} compares. The member table is topic 0. */
+abstract sealed class Topic permits Membership, LatestTopic, EveryTopic {
+    /** How long a topic is compared at the short interval after a change or a difference. */
+    private static final int ACTIVE_MILLIS = 1_000;
+
+    final Context context;
+    final int number;
+
+    /** Only members that pass receive this topic's entries and checksums. */
+    final Predicate<Member> eligible;
+
+    private long activeUntilMillis;
+
+    Topic(Context context, int number, Predicate<Member> eligible) {
+        this.context = context;
+        this.number = number;
+        this.eligible = eligible;
+    }
+
+    abstract Checksums checksums();
+
+    /** The frames that describe the entries of some buckets. */
+    abstract List<Supplier<byte[]>> entries(int bucketMask);
+
+    /** Handles a frame of this topic, other than those of repair. */
+    abstract void receive(FrameType type, FrameReader in, @Nullable Member sender, long nowMillis);
+
+    /** Sends what waits. */
+    abstract void push(long nowMillis);
+
+    abstract long pushDueMillis();
+
+    /** How many entries wait to be pushed. */
+    abstract int backlog();
+
+    /** Adds frames to a comparison that can save a round trip. */
+    void comparing(Member peer, long nowMillis) {}
+
+    /** A member is no longer up, or has restarted. */
+    void ended(Member member, long nowMillis) {}
+
+    final FrameWriter frame(FrameType type) {
+        return new FrameWriter(type).number(number);
+    }
+
+    final void activate(long nowMillis) {
+        activeUntilMillis = nowMillis + ACTIVE_MILLIS;
+    }
+
+    final long activeUntilMillis() {
+        return activeUntilMillis;
+    }
+
+    static void requirePayload(byte[] payload) {
+        if (payload.length > Gossip.MAX_PAYLOAD_BYTES) {
+            throw new IllegalArgumentException("a payload of " + payload.length + " bytes exceeds the limit of "
+                    + Gossip.MAX_PAYLOAD_BYTES + ": broadcast a reference, and fetch the content over a connection");
+        }
+    }
+}
