@@ -50,4 +50,7 @@ public interface LeaderPort extends QueuePort {
 
     /** Stops deliveries to a consumer whose lane broke. It stays subscribed, and active if it is, until it is replaced or closed. */
     void suspend(Loop from, long consumer);
+
+    /** The origin sends nothing more before it resumes: frees what connects it to this leader. */
+    default void detach(Loop from) {}
 }

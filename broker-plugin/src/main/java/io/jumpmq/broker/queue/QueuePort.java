@@ -37,7 +37,7 @@ public interface QueuePort {
     /** Whether it runs on this node, whose own congestion its publishers wait for. */
     boolean isHere();
 
-    /** Why publishers have to wait for the node where it runs; null: they need not. Any thread; a moment old. */
+    /** Why publishers have to wait for this queue, apart from the congestion of their own node; null: they need not. Any thread; a moment old. */
     default @Nullable HomeCongestion congestion() {
         return null;
     }
@@ -81,6 +81,16 @@ public interface QueuePort {
     void settle(Loop from, Settlement how, List<Delivery> deliveries);
 
     /**
+     * Asks a replicated queue to report on the acknowledgement or rejection of a delivery that is about to be settled.
+     *
+     * @param safe receives true once the settlement is safe, false if the message may be delivered again
+     * @return false if the queue makes no such promise, and so will not report
+     */
+    default boolean watchSettlement(Loop from, Delivery delivery, Receiver<Boolean> safe) {
+        return false;
+    }
+
+    /**
      * A channel closes: consumers leave and all that it has not settled is requeued, in one step. In two, other consumers
      * would get what is ready before the older messages that come back. Deliveries that are still on their way to it have to be
      * requeued when they arrive; the others wait for them.
@@ -109,6 +119,11 @@ public interface QueuePort {
 
     /** Asks how it stands, once it has done what it was told before. */
     void stat(Loop from, Receiver<QueueReply<QueueStat>> answer);
+
+    /** As {@link #stat}, for operators: it does not wait for a queue that has no leader. */
+    default void statNow(Loop from, Receiver<QueueReply<QueueStat>> answer) {
+        stat(from, answer);
+    }
 
     /** How it stands. Any thread; the numbers are a moment old, and need not be of the same moment. */
     QueueFigures figures();

@@ -8,8 +8,11 @@ import java.util.List;
  * @param epoch the leader's; 0 if the queue has no replica set
  * @param nextPosition no later publish gets a lower position
  * @param consumers the number of each resumed consumer, or {@link #REFUSED} if exclusive use excludes it
- * @param attempts the {@link Delivery#attempt} by which to settle each claim, or {@link #REFUSED} if the claim is void
+ * @param attempts the {@link Delivery#attempt} by which to settle each claim, or {@link #GONE} or {@link #REFUSED}
  */
 public record Resumed(long epoch, long nextPosition, List<Long> consumers, List<Integer> attempts) {
     public static final int REFUSED = 0;
+
+    /** The claim is void because the queue no longer has the message. */
+    public static final int GONE = -1;
 }

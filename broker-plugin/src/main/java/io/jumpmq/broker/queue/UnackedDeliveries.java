@@ -109,6 +109,12 @@ public final class UnackedDeliveries<T> {
         return tag < oldest ? aside.containsKey(tag) : tag < next && places[slot(tag)] != null;
     }
 
+    /** The delivery of this tag, which stays; null if it is not there. */
+    @SuppressWarnings("unchecked")
+    public @Nullable T get(long tag) {
+        return tag < oldest ? aside.get(tag) : tag < next ? (T) places[slot(tag)] : null;
+    }
+
     /** Takes one delivery out; null when the tag is unknown or was settled before. */
     @SuppressWarnings("unchecked") // Only add puts anything in.
     public @Nullable T take(long tag) {
