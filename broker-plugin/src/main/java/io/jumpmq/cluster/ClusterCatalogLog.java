@@ -231,6 +231,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private @Nullable Outcome outcomeAtOnce(Batch batch) {
         for (int i = 0; i < batch.commands().size(); i++) {
             try { // An older node that cannot read an entry stops following the log.
+                catalog().cluster().requireSupported(batch.commands().get(i));
                 UnlimitedDeliveries.requireKnown(
                         batch.commands().get(i), catalog().cluster());
             } catch (AmqpException e) {
@@ -273,6 +274,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /** That there is nothing to remove here says nothing: the others may have added it since. */
     private static boolean mayRemove(Command command) {
         return command instanceof Command.Unbind
+                || command instanceof Command.OfReplicas
                 || command instanceof Command.SetWeights
                 || command instanceof Command.DeleteExchange
                 || command instanceof Command.DeleteVhost

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class Catalog {
     private final ExchangeTypes types;
     private final Decisions decisions;
-    private final ChangeApplier applier;
+    private final CatalogObserver observer;
     private final Access access = new Access();
     private final ClusterRecord cluster = new ClusterRecord();
     private final Map<String, VirtualHost> vhosts = new ConcurrentHashMap<>();
@@ -38,14 +38,14 @@ public final class Catalog {
     private final Map<String, String> globalParameters = new ConcurrentHashMap<>();
     private final Map<NodeId, Incarnation> nodes = new TreeMap<>(Comparator.comparing(NodeId::value));
     private final Map<ConnectionId, Set<QueueRecord>> exclusiveQueues = new HashMap<>();
-    private final Map<NodeId, Integer> queuesAtHome = new HashMap<>();
+    private final ReplicaIndex replicas = new ReplicaIndex();
     private long nextQueueId = 1;
 
     /** A catalog without virtual hosts. */
     public Catalog(Iterable<ExchangeType> types, CatalogObserver observer) {
         this.types = new ExchangeTypes(types);
         this.decisions = new Decisions(this, this.types);
-        this.applier = new ChangeApplier(this, this.types, observer);
+        this.observer = observer;
     }
 
     /** A virtual host, or null. */
@@ -93,6 +93,7 @@ public final class Catalog {
      * @throws AmqpException when it is refused
      */
     public List<Change> decide(Command command) {
+        cluster.requireSupported(command);
         List<Change> changes = command.accept(decisions);
         changes.forEach(ChangeCodec::require);
         return changes;
@@ -122,9 +123,27 @@ public final class Catalog {
         return nodes.get(node);
     }
 
+    /** A queue's site with its node's current incarnation, instead of the one in which the queue came there. */
+    QueueSite currentSite(QueueRecord queue) {
+        QueueSite site = queue.site();
+        return new QueueSite(nodes.getOrDefault(site.node().node(), site.node()), site.id());
+    }
+
     /** How many queues are at home on a node. */
     int queuesAt(NodeId node) {
-        return queuesAtHome.getOrDefault(node, 0);
+        return replicas.homesOn(node);
+    }
+
+    /** The queues whose replicas need attention. On the catalog's loop. */
+    public ReplicaIndex replicas() {
+        return replicas;
+    }
+
+    /** The members that have started at least once, by id. On the catalog's loop. */
+    public List<NodeId> startedMembers() {
+        return nodes.keySet().stream()
+                .filter(node -> cluster.member(node) != null)
+                .toList();
     }
 
     /** The queues that only this connection may use, in the order of their ids. */
@@ -171,26 +190,29 @@ public final class Catalog {
 
     void declared(QueueRecord queue) {
         reserveQueueIds(queue.id());
-        queuesAtHome.merge(queue.home().node(), 1, Integer::sum);
+        replicas.add(queue);
         ConnectionId owner = queue.owner();
         if (owner != null) {
             exclusiveQueues.computeIfAbsent(owner, unused -> new HashSet<>()).add(queue);
         }
     }
 
-    void placed(QueueRecord queue, Change.QueuePlaced where) {
-        reserveQueueIds(where.home().id());
-        leaveHome(queue);
+    void placed(QueueRecord queue, Change.Placement where) {
+        replicas.remove(queue);
         queue.place(where);
-        queuesAtHome.merge(queue.home().node(), 1, Integer::sum);
+        replicas.add(queue);
     }
 
-    private void leaveHome(QueueRecord queue) {
-        queuesAtHome.computeIfPresent(queue.home().node(), (unused, count) -> count == 1 ? null : count - 1);
+    /** Gives a queue other policies; returns whether its settings change. */
+    boolean adopt(QueueRecord queue, EffectivePolicy policy) {
+        replicas.remove(queue);
+        boolean isChanged = queue.adopt(policy);
+        replicas.add(queue);
+        return isChanged;
     }
 
     void deleted(QueueRecord queue) {
-        leaveHome(queue);
+        replicas.remove(queue);
         ConnectionId owner = queue.owner();
         if (owner != null) {
             exclusiveQueues.computeIfPresent(owner, (unused, queues) -> {
@@ -232,7 +254,7 @@ public final class Catalog {
             vhost.exchangesInOrder().forEach(exchange -> all.add(exchange.declared()));
             for (QueueRecord queue : vhost.queuesInOrder()) {
                 all.add(queue.declared());
-                Change.QueuePlaced placed = queue.placed();
+                Change.Placement placed = queue.placed();
                 if (placed != null) {
                     all.add(placed);
                 }
@@ -287,12 +309,22 @@ public final class Catalog {
      *     may have been made then
      */
     public void apply(Change change) {
-        try {
-            if (change.accept(applier)) {
-                routingVersion.incrementAndGet();
+        applyAll(List.of(change));
+    }
+
+    /** Makes changes in order. The observer sees each queue only in the placement that it has after the last of them. */
+    public void applyAll(List<Change> changes) {
+        ChangeApplier applier = new ChangeApplier(this, types, observer, new FinalPlacements(changes));
+        int index = 0;
+        for (Change change : changes) {
+            try {
+                if (change.accept(applier)) {
+                    routingVersion.incrementAndGet();
+                }
+            } catch (RuntimeException e) {
+                throw new InapplicableException(change, index, e);
             }
-        } catch (RuntimeException e) {
-            throw new InapplicableException(change, e);
+            index++;
         }
     }
 

@@ -37,6 +37,8 @@ public final class CatalogActor implements CatalogLog.Machine {
     /** Whether queues go where the fewest are, if nobody says where. */
     private volatile boolean spreadsQueues;
 
+    private volatile int groupSize = ReplicaSet.DEFAULT_SIZE;
+
     /** Changes are being made; when it stays so, the catalog is half changed, and nothing may build on it. */
     private boolean applying;
 
@@ -60,6 +62,11 @@ public final class CatalogActor implements CatalogLog.Machine {
         spreadsQueues = spread;
     }
 
+    /** Sets how many replicas a quorum queue gets that is declared on this node, unless an argument gives a number. */
+    public void replicateQueues(int size) {
+        groupSize = size;
+    }
+
     /** Whether this node is cut off from its cluster, so that bindings may exist which it does not know. Any thread. */
     public boolean isCutOff() {
         return log.isCutOff();
@@ -81,12 +88,10 @@ public final class CatalogActor implements CatalogLog.Machine {
      * @throws RecoveryException when a change makes no sense
      */
     public void recover(List<Change> changes, long highestQueue) {
-        for (int i = 0; i < changes.size(); i++) {
-            try {
-                catalog.apply(adopted(changes.get(i)));
-            } catch (InapplicableException e) {
-                throw new RecoveryException(i + 1, e);
-            }
+        try {
+            catalog.applyAll(changes.stream().map(this::adopted).toList());
+        } catch (InapplicableException e) {
+            throw new RecoveryException(e.index() + 1, e);
         }
         catalog.reserveQueueIds(highestQueue);
     }
@@ -113,7 +118,7 @@ public final class CatalogActor implements CatalogLog.Machine {
      * @throws AmqpException when one is refused
      */
     public void prepare(List<Command> commands) {
-        commands.forEach(command -> catalog.decide(command).forEach(catalog::apply));
+        commands.forEach(command -> catalog.applyAll(catalog.decide(command)));
     }
 
     @Override
@@ -265,12 +270,16 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     private CatalogLog.Batch batch(List<Command> commands, String user, boolean awaited) {
-        List<Command> placed = spreadsQueues
-                ? commands.stream()
-                        .map(command -> command instanceof Command.DeclareQueue queue ? queue.spread() : command)
-                        .toList()
-                : commands;
+        List<Command> placed = commands.stream()
+                .map(command -> command instanceof Command.DeclareQueue queue ? withDefaults(queue) : command)
+                .toList();
         return new CatalogLog.Batch(placed, user, awaited, loop.wallMillis());
+    }
+
+    /** This node's settings travel with the command, so that all nodes decide alike. */
+    private Command withDefaults(Command.DeclareQueue queue) {
+        Command.DeclareQueue sized = catalog.cluster().replicates() ? queue.withGroupSize(groupSize) : queue;
+        return spreadsQueues ? sized.spread() : sized;
     }
 
     private boolean isAwaitedByAll(String user, boolean awaited) {
@@ -376,7 +385,7 @@ public final class CatalogActor implements CatalogLog.Machine {
     @Override
     public void apply(List<Change> changes) {
         applying = true;
-        changes.forEach(catalog::apply);
+        catalog.applyAll(changes);
         applying = false;
     }
 }

@@ -158,7 +158,7 @@ final class CatalogDifference {
             return exchange(one.vhost(), one.name());
         } else if (change instanceof Change.QueueDeclared one) {
             return destination(one.vhost(), DestinationKind.QUEUE, one.name());
-        } else if (change instanceof Change.QueuePlaced one) {
+        } else if (change instanceof Change.Placement one) {
             return List.of("place", one.vhost(), one.name());
         } else if (change instanceof Change.UserPut one) {
             return List.of("user", one.name());

@@ -13,6 +13,7 @@ import io.jumpmq.value.ReplyCode;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,16 @@ public sealed interface Change {
         String vhost();
 
         String exchange();
+    }
+
+    /** Says where a queue's messages are, in place of its declaration and of any earlier placement. */
+    sealed interface Placement extends Change {
+        String vhost();
+
+        String name();
+
+        /** The store ids of its messages, on all nodes. */
+        Set<Long> sites();
     }
 
     /**
@@ -103,8 +114,8 @@ public sealed interface Change {
             String vhost,
             String name,
             QueueSite home,
-            @Nullable QueueMove move) implements Change {
-        /** The ids of its sites. */
+            @Nullable QueueMove move) implements Placement {
+        @Override
         public Set<Long> sites() {
             return move == null
                     ? Set.of(home.id())
@@ -114,6 +125,27 @@ public sealed interface Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.queuePlaced(this);
+        }
+    }
+
+    /** A queue has these replicas now. It is recorded on a full disk too, since that is when a replica must leave the in-sync set. */
+    record ReplicasChanged(String vhost, String name, ReplicaSet replicas) implements Placement, Shrinking {
+        @Override
+        public Set<Long> sites() {
+            return replicas.replicas().stream().map(Replica::storeId).collect(Collectors.toSet());
+        }
+
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.replicasChanged(this);
+        }
+    }
+
+    /** Other nodes are down, cut off or drained than before. */
+    record AvailabilityChanged(NodeAvailability availability) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.availabilityChanged(this);
         }
     }
 
@@ -434,6 +466,10 @@ public sealed interface Change {
         R queueDeclared(QueueDeclared change);
 
         R queuePlaced(QueuePlaced change);
+
+        R replicasChanged(ReplicasChanged change);
+
+        R availabilityChanged(AvailabilityChanged change);
 
         R queueDeleted(QueueDeleted change);
 

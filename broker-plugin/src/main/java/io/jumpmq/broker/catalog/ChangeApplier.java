@@ -14,8 +14,10 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     private final Catalog catalog;
     private final ExchangeTypes types;
     private final CatalogObserver observer;
+    private final FinalPlacements placements;
 
-    ChangeApplier(Catalog catalog, ExchangeTypes types, CatalogObserver observer) {
+    ChangeApplier(Catalog catalog, ExchangeTypes types, CatalogObserver observer, FinalPlacements placements) {
+        this.placements = placements;
         this.catalog = catalog;
         this.types = types;
         this.observer = observer;
@@ -40,6 +42,10 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean queueDeclared(Change.QueueDeclared declared) {
         VirtualHost vhost = vhost(declared.vhost(), declared);
         QueueRecord queue = new QueueRecord(declared, EffectivePolicy.of(vhost.policies(), declared));
+        Change.Placement placement = placements.of(declared);
+        if (placement != null) {
+            queue.place(placement);
+        }
         queue.attach(observer.queueDeclared(queue));
         vhost.queues.put(declared.name(), queue);
         catalog.declared(queue);
@@ -48,10 +54,29 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
 
     @Override
     public Boolean queuePlaced(Change.QueuePlaced placed) {
-        QueueRecord queue = vhost(placed.vhost(), placed).requireQueue(placed.name());
-        catalog.placed(queue, placed);
-        queue.attach(observer.queuePlaced(queue));
+        place(placed);
         return true;
+    }
+
+    @Override
+    public Boolean replicasChanged(Change.ReplicasChanged changed) {
+        place(changed);
+        return false;
+    }
+
+    private void place(Change.Placement placement) {
+        QueueRecord queue = vhost(placement.vhost(), placement).requireQueue(placement.name());
+        placement.sites().forEach(catalog::reserveQueueIds);
+        if (!placements.isRedundant(placement)) {
+            catalog.placed(queue, placement);
+            queue.attach(observer.queuePlaced(queue));
+        }
+    }
+
+    @Override
+    public Boolean availabilityChanged(Change.AvailabilityChanged changed) {
+        catalog.cluster().put(changed.availability());
+        return false;
     }
 
     @Override
@@ -288,7 +313,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
             exchange.adopt(EffectivePolicy.of(vhost.policies(), exchange.declared()));
         }
         for (QueueRecord queue : vhost.queues.values()) {
-            if (queue.adopt(EffectivePolicy.of(vhost.policies(), queue.declared()))) {
+            if (catalog.adopt(queue, EffectivePolicy.of(vhost.policies(), queue.declared()))) {
                 observer.queueSettingsChanged(queue);
             }
         }

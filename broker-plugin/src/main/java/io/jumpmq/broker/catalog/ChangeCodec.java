@@ -5,6 +5,7 @@ import static io.jumpmq.broker.catalog.FieldCodecs.nullable;
 import io.jumpmq.broker.catalog.FieldCodecs.StoredTopicPermission;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.Unpooled;
@@ -37,6 +38,9 @@ public final class ChangeCodec {
     private static final Codec<Change.TopicPermissionSet> TOPIC_PERMISSION = StoredTopicPermission.CODEC.map(
             set -> new Change.TopicPermissionSet(set.vhost(), set.user(), set.exchange(), set.permission()),
             set -> new StoredTopicPermission(set.vhost(), set.user(), set.exchange(), set.permission()));
+
+    private static final Codec<ReplicaSet> REPLICA_SET = RecordCodec.of(
+            ReplicaSet.class, Map.of("successor", nullable(NodeId.class), "leaving", nullable(NodeId.class)));
 
     private static final TaggedCodec<Change> CHANGES = new TaggedCodec<Change>()
             .addReadOnly(1, RecordCodec.of(Change.ExchangeDeclared.class, Map.of("home", NO_HOME)))
@@ -75,7 +79,9 @@ public final class ChangeCodec {
             .add(37, Change.QueuePlaced.class, Map.of("move", nullable(QueueMove.class)))
             .add(38, Change.Diverged.class)
             .add(39, Change.ConnectionEvicted.class)
-            .add(40, Change.EvictionCompleted.class);
+            .add(40, Change.EvictionCompleted.class)
+            .add(41, Change.ReplicasChanged.class, Map.of("replicas", REPLICA_SET))
+            .add(42, Change.AvailabilityChanged.class);
 
     private ChangeCodec() {}
 

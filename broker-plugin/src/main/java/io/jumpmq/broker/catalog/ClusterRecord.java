@@ -34,6 +34,9 @@ public final class ClusterRecord {
     /** From this version on, connections are evicted, a stop deletes transient queues, and transient exchanges outlive their node. */
     public static final int NODE_LIFECYCLE = 3;
 
+    /** From this version on, quorum queues have a {@link ReplicaSet}, and queues move by replication. */
+    public static final int REPLICATION = 4;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 
@@ -42,6 +45,7 @@ public final class ClusterRecord {
     private final Map<Incarnation, Set<ConnectionId>> evicted = new TreeMap<>(IN_ORDER);
     private volatile Change.@Nullable ClusterFounded founded;
     private volatile Change.@Nullable Diverged diverged;
+    private volatile NodeAvailability availability = NodeAvailability.ALL;
     private volatile int version = 1;
     private volatile long appliedIndex;
 
@@ -82,6 +86,16 @@ public final class ClusterRecord {
         return version;
     }
 
+    /** Whether the rules of {@link #REPLICATION} are followed. */
+    public boolean replicates() {
+        return version >= REPLICATION;
+    }
+
+    /** Which nodes are down or drained; none before {@link #REPLICATION}. */
+    public NodeAvailability availability() {
+        return availability;
+    }
+
     /** The cluster's log is applied up to here; 0: there is none. */
     public long appliedIndex() {
         return appliedIndex;
@@ -111,7 +125,8 @@ public final class ClusterRecord {
 
     // What is decided.
 
-    List<Change> admit(Command.AdmitMember command) {
+    /** Admits a node, and raises the version as far as all members know it, but not above {@code ceiling}. */
+    List<Change> admit(Command.AdmitMember command, int ceiling) {
         requireFounded();
         Member member = command.member();
         if (command.catalogVersion() < version) {
@@ -135,15 +150,15 @@ public final class ClusterRecord {
                             + " remove one with 'jumpmq cluster forget' first");
         }
         Change.MemberPut put = new Change.MemberPut(member, command.catalogVersion());
-        if (put.equals(members.get(member.id()))) {
-            return List.of();
-        }
-        return raising(put, versionsWithout(member.id()).reduce(command.catalogVersion(), Math::min));
+        int known = Math.min(ceiling, versionsWithout(member.id()).reduce(command.catalogVersion(), Math::min));
+        boolean hasWaitedForMoves = version == NODE_LIFECYCLE && known > version && members.size() > 1;
+        return put.equals(members.get(member.id())) && !hasWaitedForMoves ? List.of() : raising(put, known);
     }
 
-    List<Change> forget(NodeId node) {
+    List<Change> forget(NodeId node, int ceiling) {
         return raising(
-                new Change.MemberRemoved(node), versionsWithout(node).min().orElse(version));
+                new Change.MemberRemoved(node),
+                Math.min(ceiling, versionsWithout(node).min().orElse(version)));
     }
 
     private IntStream versionsWithout(NodeId node) {
@@ -155,6 +170,21 @@ public final class ClusterRecord {
     /** A change of members, after which all of them know the rules of version {@code known}. */
     private List<Change> raising(Change change, int known) {
         return known > version ? List.of(change, new Change.CatalogVersionRaised(known)) : List.of(change);
+    }
+
+    /**
+     * Checks that all members can read and decide a command.
+     *
+     * @throws AmqpException PRECONDITION_FAILED if it needs replication, and that has not begun
+     */
+    public void requireSupported(Command command) {
+        if (command instanceof Command.OfReplicas && !replicates()) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    members.size() < 2
+                            ? "queues have no replicas: this node is not in a cluster with other nodes"
+                            : "not all nodes of the cluster support replicas: finish the upgrade first");
+        }
     }
 
     void requireFounded() {
@@ -178,6 +208,10 @@ public final class ClusterRecord {
 
     void put(Change.MemberPut put) {
         members.put(put.member().id(), put);
+    }
+
+    void put(NodeAvailability changed) {
+        availability = changed;
     }
 
     void remove(NodeId node) {
@@ -233,6 +267,9 @@ public final class ClusterRecord {
                 .sorted(Comparator.comparing(put -> put.member().id().value()))
                 .forEach(all::add);
         all.add(new Change.CatalogVersionRaised(version));
+        if (replicates()) {
+            all.add(new Change.AvailabilityChanged(availability));
+        }
         windows.values().forEach(window -> all.addAll(window.all()));
         evicted.values().forEach(its -> its.forEach(connection -> all.add(new Change.ConnectionEvicted(connection))));
         if (diverged != null) {

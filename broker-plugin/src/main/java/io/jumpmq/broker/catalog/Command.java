@@ -22,6 +22,9 @@ public sealed interface Command {
         String vhost();
     }
 
+    /** A command that nodes before {@link ClusterRecord#REPLICATION} cannot read. */
+    sealed interface OfReplicas extends Command {}
+
     record DeclareExchange(
             String vhost,
             String name,
@@ -56,6 +59,7 @@ public sealed interface Command {
      * @param connection the one that asks
      * @param exclusive only that connection may use it, and it goes away with it
      * @param isSpread whether its home is the node that is home to the fewest, unless its arguments or a policy say where
+     * @param groupSize the replicas of a quorum queue whose arguments give no number
      */
     record DeclareQueue(
             String vhost,
@@ -65,8 +69,22 @@ public sealed interface Command {
             boolean autoDelete,
             FieldTable arguments,
             ConnectionId connection,
-            boolean isSpread)
+            boolean isSpread,
+            int groupSize)
             implements InVirtualHost {
+        /** One with the default number of replicas. */
+        public DeclareQueue(
+                String vhost,
+                String name,
+                boolean durable,
+                boolean exclusive,
+                boolean autoDelete,
+                FieldTable arguments,
+                ConnectionId connection,
+                boolean isSpread) {
+            this(vhost, name, durable, exclusive, autoDelete, arguments, connection, isSpread, ReplicaSet.DEFAULT_SIZE);
+        }
+
         /** One whose home is the node of that connection, unless its arguments or a policy say otherwise. */
         public DeclareQueue(
                 String vhost,
@@ -86,12 +104,19 @@ public sealed interface Command {
 
         /** The same with other arguments. */
         public DeclareQueue with(FieldTable others) {
-            return new DeclareQueue(vhost, name, durable, exclusive, autoDelete, others, connection, isSpread);
+            return new DeclareQueue(
+                    vhost, name, durable, exclusive, autoDelete, others, connection, isSpread, groupSize);
         }
 
         /** The same, to be at home where the fewest are. */
         public DeclareQueue spread() {
-            return new DeclareQueue(vhost, name, durable, exclusive, autoDelete, arguments, connection, true);
+            return new DeclareQueue(
+                    vhost, name, durable, exclusive, autoDelete, arguments, connection, true, groupSize);
+        }
+
+        /** The same with another default for the number of replicas. */
+        DeclareQueue withGroupSize(int size) {
+            return new DeclareQueue(vhost, name, durable, exclusive, autoDelete, arguments, connection, isSpread, size);
         }
     }
 
@@ -372,6 +397,82 @@ public sealed interface Command {
         }
     }
 
+    /** Deletes a queue whose leader has checked a condition such as {@code if-empty}. Refused in another epoch: the check is void then. */
+    record DeleteLedQueue(String vhost, String name, long id, long epoch) implements InVirtualHost, OfReplicas {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.deleteLedQueue(this);
+        }
+    }
+
+    /** Requests of leaders or the controller. One that is stale or impossible is skipped, and fails no other. */
+    record ChangeReplicas(List<ReplicaRequest> requests) implements OfReplicas {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.changeReplicas(this);
+        }
+    }
+
+    /** Gives a quorum queue a replica on a node; succeeds if it has one there. */
+    record AddReplica(String vhost, String name, NodeId node) implements InVirtualHost, OfReplicas {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.addReplica(this);
+        }
+    }
+
+    /** Drops a quorum queue's replica; the leader's only after it has handed over. Refused if too few would stay in sync. */
+    record RemoveReplica(String vhost, String name, NodeId node) implements InVirtualHost, OfReplicas {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.removeReplica(this);
+        }
+    }
+
+    /** Asks a quorum queue's leader to hand over to a replica that is in sync. */
+    record TransferLead(String vhost, String name, NodeId node) implements InVirtualHost, OfReplicas {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.transferLead(this);
+        }
+    }
+
+    /** Makes a replica of a queue that is down its leader, and the only one in sync. Confirmed messages that it lacks are lost. */
+    record ForceLeader(String vhost, String name, NodeId node) implements InVirtualHost, OfReplicas {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.forceLeader(this);
+        }
+    }
+
+    /** A node's store may have lost data: its replicas get a new generation and leave the in-sync sets. */
+    record RenewReplicas(NodeId node) implements OfReplicas {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.renewReplicas(this);
+        }
+    }
+
+    /**
+     * The controller's view of the nodes. Queues whose leader is lost fail over.
+     *
+     * @param version of the {@link NodeAvailability} that the controller knew; the report is skipped if that has changed since
+     */
+    record ReportReach(long version, List<NodeId> down, List<NodeAvailability.Cut> cuts) implements OfReplicas {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.reportReach(this);
+        }
+    }
+
+    /** A node begins or ends maintenance. While it is drained, it hands over its leads and gets no new ones. */
+    record DrainNode(NodeId node, boolean isDrained) implements OfReplicas {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.drainNode(this);
+        }
+    }
+
     /** Handles each kind: whoever handles one handles all. */
     interface Visitor<R> {
         R declareExchange(DeclareExchange command);
@@ -385,6 +486,24 @@ public sealed interface Command {
         R moveQueue(MoveQueue command);
 
         R stepMove(StepMove command);
+
+        R deleteLedQueue(DeleteLedQueue command);
+
+        R changeReplicas(ChangeReplicas command);
+
+        R addReplica(AddReplica command);
+
+        R removeReplica(RemoveReplica command);
+
+        R transferLead(TransferLead command);
+
+        R forceLeader(ForceLeader command);
+
+        R renewReplicas(RenewReplicas command);
+
+        R reportReach(ReportReach command);
+
+        R drainNode(DrainNode command);
 
         R bind(Bind command);
 

@@ -16,10 +16,19 @@ public final class CommandCodec {
             set -> new Command.SetTopicPermission(set.vhost(), set.user(), set.exchange(), set.permission()),
             set -> new StoredTopicPermission(set.vhost(), set.user(), set.exchange(), set.permission()));
 
+    /** A last field that older nodes do not know. It is omitted when it has its default. */
+    private static final Codec<Integer> TRAILING_GROUP_SIZE = new Codec<>(
+            (out, size) -> {
+                if (size != ReplicaSet.DEFAULT_SIZE) {
+                    out.writeLong(size);
+                }
+            },
+            in -> in.isReadable() ? Math.toIntExact(in.readLong()) : ReplicaSet.DEFAULT_SIZE);
+
     private static final TaggedCodec<Command> COMMANDS = new TaggedCodec<Command>()
             .add(1, Command.DeclareExchange.class)
             .add(2, Command.DeleteExchange.class)
-            .add(3, Command.DeclareQueue.class)
+            .add(3, Command.DeclareQueue.class, Map.of("groupSize", TRAILING_GROUP_SIZE))
             .add(4, Command.DeleteQueue.class)
             .add(5, Command.Bind.class)
             .add(6, Command.Unbind.class)
@@ -46,7 +55,16 @@ public final class CommandCodec {
             .add(27, Command.MoveQueue.class)
             .add(28, Command.StepMove.class)
             .add(29, Command.EvictConnection.class)
-            .add(30, Command.StopNode.class);
+            .add(30, Command.StopNode.class)
+            .add(31, Command.DeleteLedQueue.class)
+            .add(32, Command.ChangeReplicas.class)
+            .add(33, Command.AddReplica.class)
+            .add(34, Command.RemoveReplica.class)
+            .add(35, Command.TransferLead.class)
+            .add(36, Command.ForceLeader.class)
+            .add(37, Command.RenewReplicas.class)
+            .add(38, Command.ReportReach.class)
+            .add(39, Command.DrainNode.class);
 
     private CommandCodec() {}
 

@@ -19,6 +19,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
     private final QueueLocator locator;
     private final QueueMoves moves;
     private final NodeLifecycle lifecycle;
+    private final ReplicaOperations operations;
 
     Decisions(Catalog catalog, ExchangeTypes types) {
         this.catalog = catalog;
@@ -26,6 +27,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
         this.locator = new QueueLocator(catalog);
         this.moves = new QueueMoves(catalog);
         this.lifecycle = new NodeLifecycle(catalog);
+        this.operations = new ReplicaOperations(catalog);
     }
 
     private VirtualHost vhost(Command.InVirtualHost command) {
@@ -51,7 +53,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
         requireAlive(command.connection());
         VirtualHost vhost = vhost(command);
         List<Change> declared = topology.declareQueue(vhost, command, catalog.highestQueueId() + 1).stream()
-                .map(queue -> (Change) locator.atHome(queue, vhost.policies(), command.isSpread()))
+                .flatMap(queue -> locator.place(queue, vhost.policies(), command).stream())
                 .toList();
         return followedBy(declared, raised);
     }
@@ -70,7 +72,8 @@ final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> moveQueue(Command.MoveQueue command) {
-        return moves.begin(vhost(command).requireQueue(command.name()), command.to());
+        QueueRecord queue = vhost(command).requireQueue(command.name());
+        return catalog.cluster().replicates() ? operations.move(queue, command.to()) : moves.begin(queue, command.to());
     }
 
     @Override
@@ -103,6 +106,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> setPolicy(Command.SetPolicy command) {
         Policy policy = command.policy();
+        GroupSize.requireValid(policy, catalog.cluster());
         Policy existing = vhost(command).policy(policy.name(), policy.operator());
         return followedBy(
                 policy.equals(existing) ? List.of() : List.of(new Change.PolicySet(command.vhost(), policy)),
@@ -116,6 +120,75 @@ final class Decisions implements Command.Visitor<List<Change>> {
                     ReplyCode.NOT_FOUND, "no policy '" + command.name() + "' in vhost '" + command.vhost() + "'");
         }
         return List.of(new Change.PolicyDeleted(command.vhost(), command.name(), command.operator()));
+    }
+
+    // Replicas.
+
+    @Override
+    public List<Change> deleteLedQueue(Command.DeleteLedQueue command) {
+        QueueRecord queue = vhost(command).queue(command.name());
+        if (queue == null || queue.id() != command.id()) {
+            return List.of();
+        }
+        ReplicaSet set = queue.replicas();
+        if (set == null || set.epoch() != command.epoch()) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "the leader of " + queue + " changed during its deletion: try again");
+        }
+        return new Removal().queue(queue).changes();
+    }
+
+    @Override
+    public List<Change> changeReplicas(Command.ChangeReplicas command) {
+        return new ReplicaPlan(catalog).grant(command.requests()).changes();
+    }
+
+    @Override
+    public List<Change> addReplica(Command.AddReplica command) {
+        return operations.add(vhost(command).requireQueue(command.name()), command.node());
+    }
+
+    @Override
+    public List<Change> removeReplica(Command.RemoveReplica command) {
+        return operations.remove(vhost(command).requireQueue(command.name()), command.node());
+    }
+
+    @Override
+    public List<Change> transferLead(Command.TransferLead command) {
+        return operations.transfer(vhost(command).requireQueue(command.name()), command.node());
+    }
+
+    @Override
+    public List<Change> forceLeader(Command.ForceLeader command) {
+        return operations.force(vhost(command).requireQueue(command.name()), command.node());
+    }
+
+    @Override
+    public List<Change> renewReplicas(Command.RenewReplicas command) {
+        return new ReplicaPlan(catalog)
+                .editAll(draft -> draft.mayHaveLostData(command.node()))
+                .changes();
+    }
+
+    @Override
+    public List<Change> reportReach(Command.ReportReach command) {
+        NodeAvailability now = catalog.cluster().availability();
+        return now.version() != command.version()
+                ? List.of()
+                : new ReplicaPlan(catalog, now.withReach(command.down(), command.cuts()))
+                        .editAll(ReplicaDraft::failOver)
+                        .changes();
+    }
+
+    @Override
+    public List<Change> drainNode(Command.DrainNode command) {
+        NodeAvailability now = catalog.cluster().availability();
+        return now.isDrained(command.node()) == command.isDrained()
+                ? List.of()
+                : new ReplicaPlan(catalog, now.withDrained(command.node(), command.isDrained()))
+                        .editAll(draft -> {})
+                        .changes();
     }
 
     // Nodes and connections.
@@ -133,7 +206,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> admitMember(Command.AdmitMember command) {
-        return catalog.cluster().admit(command);
+        return lifecycle.admit(command);
     }
 
     @Override

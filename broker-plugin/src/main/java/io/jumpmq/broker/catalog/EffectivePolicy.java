@@ -55,15 +55,17 @@ public record EffectivePolicy(
             merged.putAll(user.definition());
         }
         if (operator != null) {
-            operator.definition().forEach((key, bound) -> merged.merge(key, bound, EffectivePolicy::tighter));
+            operator.definition()
+                    .forEach((key, bound) ->
+                            merged.merge(key, bound, (users, operators) -> tighter(key, users, operators)));
         }
         return merged;
     }
 
-    /** A negative bound is none. */
-    private static Object tighter(Object users, Object operators) {
+    /** A negative bound is none, and a number of replicas is a lower bound. */
+    private static Object tighter(String key, Object users, Object operators) {
         if (users instanceof Long a && operators instanceof Long b) {
-            return a < 0 || b < 0 ? Math.max(a, b) : Math.min(a, b);
+            return a < 0 || b < 0 || key.equals(GroupSize.POLICY_KEY) ? Math.max(a, b) : Math.min(a, b);
         }
         return operators;
     }

@@ -64,6 +64,7 @@ final class FieldCodecs {
         put(HashAlgorithm.class, TEXT.map(HashAlgorithm::named, HashAlgorithm::toString));
         put(ReplyCode.class, TEXT.map(ReplyCode::valueOf, ReplyCode::name));
         put(QueueMove.Step.class, TEXT.map(QueueMove.Step::valueOf, QueueMove.Step::name));
+        put(ReplicaRequest.Kind.class, TEXT.map(ReplicaRequest.Kind::valueOf, ReplicaRequest.Kind::name));
         put(Policy.Target.class, TEXT.map(Policy.Target::valueOf, Policy.Target::name));
         put(Policy.class, RecordCodec.of(StoredPolicy.class).map(StoredPolicy::policy, StoredPolicy::of));
         put(

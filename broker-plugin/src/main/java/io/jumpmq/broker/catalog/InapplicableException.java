@@ -6,8 +6,16 @@ public final class InapplicableException extends RuntimeException {
 
     private static final int SHOWN = 300;
 
-    InapplicableException(Change change, RuntimeException reason) {
+    private final int index;
+
+    InapplicableException(Change change, int index, RuntimeException reason) {
         super(shown(change) + " cannot be applied: " + reason.getMessage(), reason);
+        this.index = index;
+    }
+
+    /** The change's index among those that were applied together. */
+    int index() {
+        return index;
     }
 
     private static String shown(Change change) {

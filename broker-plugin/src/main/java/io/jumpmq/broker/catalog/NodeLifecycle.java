@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  *   <tr><th>event<th>deleted
  *   <tr><td>a connection closes or is evicted<td>its exclusive queues
  *   <tr><td>a node stops or starts again<td>its exclusive and transient queues
- *   <tr><td>a node is forgotten<td>all its queues
+ *   <tr><td>a node is forgotten<td>its replicas, and the queues that have no other
  *   <tr><td>the only node starts again<td>transient exchanges, which otherwise belong to the whole cluster
  * </table>
  */
@@ -63,6 +63,12 @@ final class NodeLifecycle {
                         Removal.keepingDurableExchanges(),
                         exchange -> isOnlyNode && !exchange.home().equals(now));
         changes.add(new Change.NodeStarted(now));
+        if (catalog.cluster().replicates()) {
+            changes.addAll(cleared(now.node())
+                    .starting(now)
+                    .editAll(queue -> !endsBefore(queue, now), draft -> draft.restarted(now.node()))
+                    .changes());
+        }
         return changes;
     }
 
@@ -71,7 +77,7 @@ final class NodeLifecycle {
         List<Change> staying = new ArrayList<>();
         for (VirtualHost vhost : catalog.inOrder()) {
             vhost.queuesInOrder().stream()
-                    .filter(queue -> !queue.isRecoverable() && queue.home().endedBefore(next))
+                    .filter(queue -> endsBefore(queue, next))
                     .forEach(removal::queue);
             staying.addAll(QueueMoves.withoutEnded(vhost, next));
             removeTransient(vhost, ends, removal);
@@ -81,6 +87,51 @@ final class NodeLifecycle {
         return changes;
     }
 
+    private static boolean endsBefore(QueueRecord queue, Incarnation next) {
+        return !queue.isRecoverable() && queue.home().endedBefore(next);
+    }
+
+    private ReplicaPlan cleared(NodeId node) {
+        return new ReplicaPlan(catalog, catalog.cluster().availability().cleared(node));
+    }
+
+    List<Change> admit(Command.AdmitMember command) {
+        return withFirstReplicas(catalog.cluster().admit(command, versionCeiling()), queue -> true);
+    }
+
+    /** A queue that is moving by the old rules has messages on two nodes, which no replica set can describe. */
+    private int versionCeiling() {
+        return catalog.replicas().hasOldMoves() ? ClusterRecord.REPLICATION - 1 : Integer.MAX_VALUE;
+    }
+
+    /** If these changes begin replication, each quorum queue that stays becomes a group of one, which the controller then grows. */
+    private List<Change> withFirstReplicas(List<Change> changes, Predicate<QueueRecord> stays) {
+        if (catalog.cluster().replicates()
+                || changes.stream()
+                        .noneMatch(change -> change instanceof Change.CatalogVersionRaised raised
+                                && raised.version() >= ClusterRecord.REPLICATION)) {
+            return changes;
+        }
+        List<Change> all = new ArrayList<>(changes);
+        for (VirtualHost vhost : catalog.inOrder()) {
+            for (QueueRecord queue : vhost.queuesInOrder()) {
+                if (queue.settings().quorum() && stays.test(queue)) {
+                    int size = GroupSize.initial(queue.arguments(), ReplicaSet.DEFAULT_SIZE);
+                    all.add(new Change.ReplicasChanged(
+                            vhost.name(), queue.name(), ReplicaSet.of(catalog.currentSite(queue), size)));
+                }
+            }
+        }
+        return all;
+    }
+
+    private static boolean isOnlyOn(NodeId node, QueueRecord queue) {
+        ReplicaSet set = queue.replicas();
+        return queue.home().node().equals(node)
+                && queue.move() == null
+                && (set == null || set.replicas().size() == 1);
+    }
+
     List<Change> forget(NodeId node) {
         catalog.cluster().requireFounded();
         catalog.cluster().requireMember(node);
@@ -88,7 +139,7 @@ final class NodeLifecycle {
         List<Change> staying = new ArrayList<>();
         for (VirtualHost vhost : catalog.inOrder()) {
             vhost.queuesInOrder().stream()
-                    .filter(queue -> queue.home().node().equals(node) && queue.move() == null)
+                    .filter(queue -> isOnlyOn(node, queue))
                     .forEach(removal::queue);
             staying.addAll(QueueMoves.without(vhost, node));
             if (exchangesEndWithTheirNode()) {
@@ -97,7 +148,13 @@ final class NodeLifecycle {
         }
         List<Change> changes = removal.changes();
         changes.addAll(staying);
-        changes.addAll(catalog.cluster().forget(node));
+        if (catalog.cluster().replicates()) {
+            changes.addAll(cleared(node)
+                    .editAll(queue -> !isOnlyOn(node, queue), draft -> draft.forgotten(node))
+                    .changes());
+        }
+        changes.addAll(
+                withFirstReplicas(catalog.cluster().forget(node, versionCeiling()), queue -> !isOnlyOn(node, queue)));
         return changes;
     }
 

@@ -116,8 +116,8 @@ public record Policy(
             QueueLocator.MASTER,
             "queue master locator");
 
-    private static final Set<String> KEYS = Stream.of(MIN_VALUES, TEXTS)
-            .flatMap(keys -> keys.keySet().stream())
+    private static final Set<String> KEYS = Stream.of(MIN_VALUES.keySet(), TEXTS.keySet(), Set.of(GroupSize.POLICY_KEY))
+            .flatMap(Set::stream)
             .collect(Collectors.toUnmodifiableSet());
 
     /** Of the texts that are one of a few. */
@@ -141,7 +141,6 @@ public record Policy(
             "stream-max-segment-size-bytes",
             "stream-filter-size-bytes",
             "initial-cluster-size",
-            "target-group-size",
             "consumer-disconnected-timeout",
             "federation-upstream",
             "federation-upstream-set");
@@ -170,6 +169,7 @@ public record Policy(
         unknown.removeIf(key -> MIN_VALUES.containsKey(key)
                 || IGNORED.contains(key)
                 || key.equals("overflow")
+                || key.equals(GroupSize.POLICY_KEY)
                 || (forUsers && TEXTS.containsKey(key)));
         if (!unknown.isEmpty()) {
             throw invalid(unknown + " are not recognised " + (operator ? "operator policy" : "policy") + " settings");
@@ -228,7 +228,7 @@ public record Policy(
         throw invalid(value + " is not a valid value for " + key);
     }
 
-    private static AmqpException invalid(String why) {
+    static AmqpException invalid(String why) {
         return new AmqpException(ReplyCode.PRECONDITION_FAILED, "Validation failed: " + why);
     }
 

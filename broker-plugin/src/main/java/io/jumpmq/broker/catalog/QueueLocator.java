@@ -2,15 +2,17 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the home of a new queue: the node where it is declared, or the one that is home to the fewest, if its arguments, a policy or that node's settings want that.
- * What only one connection may use stays with that connection's node.
+ * What only one connection may use stays with that connection's node. A quorum queue's home is its leader; its followers are chosen here too.
  */
 final class QueueLocator {
     static final String LEADER = "queue-leader-locator";
@@ -30,15 +32,50 @@ final class QueueLocator {
         this.catalog = catalog;
     }
 
-    /**
-     * A queue that is to be declared, at its home.
-     *
-     * @param isSpread whether that is the one that is home to the fewest if neither arguments nor policies say
-     */
-    Change.QueueDeclared atHome(Change.QueueDeclared queue, Iterable<Policy> policies, boolean isSpread) {
-        return queue.owner() == null && isBalanced(queue, EffectivePolicy.of(policies, queue), isSpread)
-                ? queue.at(leastOccupied(queue.home()))
-                : queue;
+    /** The changes that declare a queue at its home, with its replicas if it gets any. */
+    List<Change> place(Change.QueueDeclared queue, Iterable<Policy> policies, Command.DeclareQueue command) {
+        boolean isQuorum = QueueArguments.isQuorum(queue.arguments());
+        if (isQuorum) {
+            GroupSize.requireValid(queue, catalog.cluster());
+        }
+        boolean avoidsNode = isQuorum
+                && catalog.cluster().availability().isDrained(queue.home().node());
+        boolean isBalanced = avoidsNode || isBalanced(queue, EffectivePolicy.of(policies, queue), command.isSpread());
+        Change.QueueDeclared atHome =
+                queue.owner() == null && isBalanced ? queue.at(leastOccupied(queue.home())) : queue;
+        if (!isQuorum || !catalog.cluster().replicates()) {
+            return List.of(atHome);
+        }
+        ReplicaSet replicas = replicas(atHome, GroupSize.initial(queue.arguments(), command.groupSize()));
+        return List.of(atHome, new Change.ReplicasChanged(queue.vhost(), queue.name(), replicas));
+    }
+
+    /** The followers go to the nodes with the fewest replicas. All are empty, so any of them may count as in sync. */
+    private ReplicaSet replicas(Change.QueueDeclared queue, int size) {
+        NodeAvailability availability = catalog.cluster().availability();
+        NodeId leader = queue.home().node();
+        List<NodeId> nodes = Stream.concat(
+                        Stream.of(leader),
+                        catalog.startedMembers().stream()
+                                .filter(node -> !node.equals(leader))
+                                .sorted(availability.bestFirst().thenComparingInt(catalog.replicas()::replicasOn)))
+                .limit(size)
+                .toList();
+        int minimum = ReplicaDraft.majority(nodes.size());
+        int up = 1 + (int) nodes.stream().skip(1).filter(availability::isUp).count();
+        return new ReplicaSet(
+                nodes.stream().map(node -> new Replica(node, queue.id(), 1)).toList(),
+                queue.home(),
+                1,
+                nodes.subList(0, Math.max(minimum, up)),
+                minimum,
+                size,
+                1,
+                Long.MAX_VALUE,
+                0,
+                null,
+                null,
+                false);
     }
 
     private static boolean isBalanced(Change.QueueDeclared queue, EffectivePolicy policy, boolean unlessSaid) {
@@ -61,7 +98,10 @@ final class QueueLocator {
                 .map(Member::id)
                 .map(catalog::incarnation)
                 .filter(Objects::nonNull)
-                .min(Comparator.<Incarnation>comparingInt(node -> catalog.queuesAt(node.node()))
+                .min(Comparator.comparing(
+                                Incarnation::node,
+                                catalog.cluster().availability().bestFirst())
+                        .thenComparingInt(node -> catalog.queuesAt(node.node()))
                         .thenComparing(node -> !node.node().equals(here.node()))
                         .thenComparing(node -> node.node().value()))
                 .orElse(here);

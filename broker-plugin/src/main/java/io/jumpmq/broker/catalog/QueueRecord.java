@@ -19,7 +19,7 @@ public final class QueueRecord implements Destination {
     private volatile QueueSettings settings;
 
     /** Where it has gone; null: it is where it was declared. */
-    private volatile Change.@Nullable QueuePlaced placed;
+    private volatile Change.@Nullable Placement placed;
 
     /** The bindings that lead here. For the catalog's loop. */
     final Set<SourcedBinding> incoming = new LinkedHashSet<>();
@@ -55,24 +55,45 @@ public final class QueueRecord implements Destination {
         return isDeleted;
     }
 
-    void place(Change.QueuePlaced where) {
+    void place(Change.Placement where) {
         placed = where;
     }
 
-    Change.@Nullable QueuePlaced placed() {
+    Change.@Nullable Placement placed() {
         return placed;
     }
 
-    /** Where its messages are, or go to. */
+    /** Where its messages are; of a queue with replicas, the leader's. */
     public QueueSite site() {
-        Change.QueuePlaced where = placed;
-        return where == null ? new QueueSite(declared.home(), declared.id()) : where.home();
+        Change.Placement where = placed;
+        if (where instanceof Change.ReplicasChanged changed) {
+            return changed.replicas().site();
+        }
+        return where instanceof Change.QueuePlaced moved ? moved.home() : new QueueSite(declared.home(), declared.id());
+    }
+
+    /**
+     * Its replicas, from {@link ClusterRecord#REPLICATION} on: a quorum queue always has them, a classic queue from its first move on.
+     * Otherwise null.
+     */
+    public @Nullable ReplicaSet replicas() {
+        return placed instanceof Change.ReplicasChanged changed ? changed.replicas() : null;
+    }
+
+    /** How many replicas it should have, which may be more than the cluster has nodes. */
+    public int targetReplicas() {
+        ReplicaSet set = replicas();
+        if (!settings.quorum()) {
+            return 1;
+        }
+        return GroupSize.target(declared.arguments(), policy)
+                .orElseGet(() ->
+                        set == null ? GroupSize.initial(declared.arguments(), ReplicaSet.DEFAULT_SIZE) : set.size());
     }
 
     /** What is not at home yet; null: all is. */
     public @Nullable QueueMove move() {
-        Change.QueuePlaced where = placed;
-        return where == null ? null : where.move();
+        return placed instanceof Change.QueuePlaced moved ? moved.move() : null;
     }
 
     void attach(@Nullable QueuePort newPort) {

@@ -1,0 +1,47 @@
+package io.jumpmq.broker.catalog;
+
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where each queue ends up in a run of changes: a decision, a recovery or an installed snapshot. The observer hears only of that, since
+ * a node that acted on an earlier placement would lead a queue for a moment which it only follows.
+ */
+final class FinalPlacements {
+    /** For each declaration and placement, the last placement of the same queue. */
+    private final IdentityHashMap<Change, Change.Placement> last = new IdentityHashMap<>();
+
+    /** The last placements of the queues that the run also declares. */
+    private final IdentityHashMap<Change, Change.QueueDeclared> declared = new IdentityHashMap<>();
+
+    FinalPlacements(List<Change> changes) {
+        Map<List<String>, Change.Placement> byName = new HashMap<>();
+        for (var earlier = changes.listIterator(changes.size()); earlier.hasPrevious(); ) {
+            Change change = earlier.previous();
+            if (change instanceof Change.Placement placement) {
+                last.put(
+                        change,
+                        byName.computeIfAbsent(List.of(placement.vhost(), placement.name()), unused -> placement));
+            } else if (change instanceof Change.QueueDeclared queue && !byName.isEmpty()) {
+                Change.Placement placement = byName.remove(List.of(queue.vhost(), queue.name()));
+                if (placement != null) {
+                    last.put(queue, placement);
+                    declared.put(placement, queue);
+                }
+            }
+        }
+    }
+
+    /** The placement to give a queue with its declaration; null if none follows. */
+    Change.@Nullable Placement of(Change.QueueDeclared queue) {
+        return last.get(queue);
+    }
+
+    /** Whether a later placement replaces this one, or the queue's declaration has brought it already. */
+    boolean isRedundant(Change.Placement placement) {
+        return declared.containsKey(placement) || !placement.equals(last.getOrDefault(placement, placement));
+    }
+}

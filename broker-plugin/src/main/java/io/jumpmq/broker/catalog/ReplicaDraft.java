@@ -1,0 +1,310 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One queue's {@link ReplicaSet} while a decision changes it. Every transition is here, and each keeps these rules:
+ *
+ * <ul>
+ *   <li>Only a replica in sync becomes the leader, and always in a new epoch.
+ *   <li>Only the leader adds a replica to the in-sync set.
+ *   <li>A slow or unreachable replica leaves that set only while the minimum stays in it.
+ *   <li>A replica that may have lost data leaves it in any case, unless the queue never promised a second copy.
+ *   <li>The minimum is a majority of the replicas, but rises only as far as replicas are in sync.
+ * </ul>
+ *
+ * <p>The one exception is {@link #force}, which an operator asks for.
+ */
+final class ReplicaDraft {
+    private final ReplicaPlan plan;
+    private final NodeAvailability availability;
+    private final QueueRecord queue;
+    private final ReplicaSet before;
+    private final boolean isQuorum;
+    private final List<Replica> replicas;
+    private final List<NodeId> inSync;
+    private Incarnation leader;
+    private long epoch;
+    private int minimum;
+    private int size;
+    private long seen;
+    private long restartEpoch;
+    private @Nullable NodeId successor;
+    private @Nullable NodeId leaving;
+    private boolean isMove;
+
+    ReplicaDraft(ReplicaPlan plan, QueueRecord queue, ReplicaSet before) {
+        this.plan = plan;
+        this.availability = plan.availability();
+        this.queue = queue;
+        this.before = before;
+        this.isQuorum = queue.settings().quorum();
+        this.replicas = new ArrayList<>(before.replicas());
+        this.inSync = new ArrayList<>(before.inSync());
+        this.leader = before.leader();
+        this.epoch = before.epoch();
+        this.minimum = before.minimum();
+        this.size = before.size();
+        this.seen = before.seen();
+        this.restartEpoch = before.restartEpoch();
+        this.successor = before.successor();
+        this.leaving = before.leaving();
+        this.isMove = before.isMove();
+    }
+
+    static int majority(int replicas) {
+        return replicas / 2 + 1;
+    }
+
+    // What leaders and the controller ask for.
+
+    void grant(ReplicaRequest request) {
+        NodeId node = request.node();
+        if (!before.hasLeader()) {
+            return;
+        }
+        switch (request.kind()) {
+            case ADD_IN_SYNC -> {
+                if (has(node) && !inSync.contains(node)) {
+                    inSync.add(node);
+                }
+            }
+            case REMOVE_IN_SYNC -> removeFromSync(node);
+            case HAND_OVER -> {
+                boolean isWelcome = node.equals(successor) || (isQuorum && availability.isEligible(node));
+                if (inSync.contains(node) && !leads(node) && isWelcome) {
+                    lead(node);
+                    seen = request.seen();
+                }
+            }
+            case NEW_EPOCH -> lead(leader.node());
+            case GROW -> {
+                if (!has(node) && plan.hasStarted(node) && replicas.size() < queue.targetReplicas()) {
+                    add(node);
+                }
+            }
+            case CANCEL_MOVE -> {
+                if (node.equals(successor)) {
+                    cancelHandOver();
+                }
+            }
+        }
+    }
+
+    private void removeFromSync(NodeId node) {
+        if (!leads(node) && inSync.size() > minimum) {
+            inSync.remove(node);
+        }
+    }
+
+    // What happens to nodes.
+
+    /**
+     * Replaces a quorum queue's leader if it is down, or if it is cut off from the minimum and another replica is not. The new leader
+     * meets neither condition, so the same cuts never cause a second failover.
+     */
+    void failOver() {
+        NodeId old = leader.node();
+        if (isQuorum && !reachesMinimum(old)) {
+            best(node -> availability.isUp(old) ? reachesMinimum(node) : availability.isUp(node))
+                    .ifPresent(this::lead);
+            removeFromSync(old);
+        }
+        availability.down().forEach(this::removeFromSync);
+    }
+
+    private boolean reachesMinimum(NodeId node) {
+        return replicas.stream()
+                        .filter(replica -> availability.connects(node, replica.node()))
+                        .count()
+                >= minimum;
+    }
+
+    void restarted(NodeId node) {
+        if (leads(node) && inSync.contains(node)) {
+            lead(node);
+            if (inSync.size() == 1) {
+                restartEpoch = epoch;
+            }
+        } else if (!isQuorum) {
+            mayHaveLostData(node); // Its transient messages.
+        }
+        failOver();
+    }
+
+    void mayHaveLostData(NodeId node) {
+        replicas.replaceAll(replica ->
+                replica.node().equals(node) ? new Replica(node, replica.storeId(), replica.generation() + 1) : replica);
+        if (minimum > 1 || inSync.size() > 1) {
+            inSync.remove(node);
+        }
+    }
+
+    /** Drops the replica of a node that has left the cluster; the queue has another. */
+    void forgotten(NodeId node) {
+        drop(node);
+        if (!leads(node) || !inSync.isEmpty()) {
+            return;
+        }
+        NodeId remaining = replicas.get(0).node();
+        if (isQuorum) {
+            lead(remaining); // In name only, for it is not in sync.
+        } else {
+            force(remaining); // A classic queue keeps what its move has copied.
+        }
+    }
+
+    // What operators ask for; ReplicaOperations has checked it.
+
+    void add(NodeId node) {
+        replicas.add(new Replica(node, plan.newStoreId(), 1));
+    }
+
+    void grow(NodeId node) {
+        add(node);
+        size = Math.max(size, staying());
+    }
+
+    void shrink(NodeId node) {
+        if (leads(node) && inSync.contains(node)) {
+            leaving = node;
+        } else {
+            forgotten(node);
+        }
+        size = Math.min(size, staying());
+    }
+
+    void transfer(NodeId node) {
+        successor = node;
+    }
+
+    void move(NodeId node) {
+        add(node);
+        successor = node;
+        leaving = leader.node();
+        isMove = true;
+    }
+
+    /** The queue stays as it was before a move or a transfer was asked for. */
+    void cancelHandOver() {
+        NodeId target = successor;
+        if (isMove && target != null && canSpare(target)) {
+            drop(target);
+        }
+        successor = null;
+        leaving = null;
+        isMove = false;
+    }
+
+    void force(NodeId node) {
+        inSync.clear();
+        inSync.add(node);
+        minimum = 1;
+        lead(node);
+        successor = null;
+        leaving = null;
+        isMove = false;
+    }
+
+    // What follows from any change.
+
+    /** The new set; it has the old version if nothing has changed. */
+    ReplicaSet finish() {
+        if (!inSync.contains(leader.node())) {
+            best(node -> true).ifPresent(this::lead);
+        }
+        continueHandOver();
+        int wanted = isQuorum ? majority(staying()) : 1;
+        minimum = Math.min(wanted, Math.max(minimum, inSync.size()));
+        ReplicaSet same = build(before.version());
+        return same.equals(before) ? before : build(before.version() + 1);
+    }
+
+    private void continueHandOver() {
+        NodeId next = successor;
+        if (next != null && (leads(next) || (!isMove && !(inSync.contains(next) && availability.isEligible(next))))) {
+            successor = null;
+            isMove = false;
+        }
+        NodeId left = leaving;
+        if (left != null && !isMove && !leads(left) && canSpare(left)) {
+            drop(left);
+        }
+        if (successor == null && isQuorum && (leader.node().equals(leaving) || availability.isDrained(leader.node()))) {
+            successor = best(node -> availability.isEligible(node) && !node.equals(leaving))
+                    .orElse(null);
+        }
+    }
+
+    private ReplicaSet build(long version) {
+        return new ReplicaSet(
+                replicas,
+                leader,
+                epoch,
+                inSync,
+                minimum,
+                size,
+                version,
+                seen,
+                restartEpoch,
+                successor,
+                leaving,
+                isMove);
+    }
+
+    /** The follower in sync that is the best leader, of those that qualify. */
+    private Optional<NodeId> best(Predicate<NodeId> qualifies) {
+        return inSync.stream()
+                .filter(node -> !leads(node) && qualifies.test(node))
+                .min(Comparator.<NodeId, Boolean>comparing(node -> !reachesMinimum(node))
+                        .thenComparing(availability.bestFirst())
+                        .thenComparing(node -> node.equals(leaving))
+                        .thenComparing(node -> !node.equals(successor))
+                        .thenComparingInt(plan::leads)
+                        .thenComparing(NodeAvailability.BY_ID));
+    }
+
+    private void lead(NodeId node) {
+        leader = plan.incarnation(node);
+        epoch = before.epoch() + 1;
+        seen = Long.MAX_VALUE;
+    }
+
+    private void drop(NodeId node) {
+        replicas.removeIf(replica -> replica.node().equals(node));
+        inSync.remove(node);
+        if (node.equals(successor)) {
+            successor = null;
+            leaving = isMove ? null : leaving;
+            isMove = false;
+        } else if (node.equals(leaving)) {
+            leaving = null;
+            isMove = false;
+        }
+    }
+
+    /** Whether enough replicas stay in sync if this one is dropped. */
+    private boolean canSpare(NodeId node) {
+        return !inSync.contains(node) || inSync.size() > Math.min(minimum, majority(replicas.size() - 1));
+    }
+
+    /** The number of replicas once the leaving one is dropped. */
+    private int staying() {
+        return replicas.size() - (leaving == null ? 0 : 1);
+    }
+
+    private boolean has(NodeId node) {
+        return before.replicaOn(node) != null;
+    }
+
+    private boolean leads(NodeId node) {
+        return leader.node().equals(node);
+    }
+}

@@ -1,0 +1,121 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.node.NodeId;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Finds the queues whose replicas need attention, and counts queues per node, without a scan of all queues. A queue is removed before its
+ * placement or policy changes, and added again afterwards. On the catalog's loop.
+ */
+public final class ReplicaIndex {
+    private static final Comparator<QueueRecord> BY_ID = Comparator.comparingLong(QueueRecord::id);
+
+    private static final class OnNode {
+        int homes;
+        int replicas;
+        final Set<QueueRecord> outOfSync = new TreeSet<>(BY_ID);
+        final Set<QueueRecord> awaitedAsSuccessor = new TreeSet<>(BY_ID);
+        final Set<QueueRecord> handingOver = new TreeSet<>(BY_ID);
+    }
+
+    private final Map<NodeId, OnNode> nodes = new HashMap<>();
+    private final Set<QueueRecord> belowTarget = new TreeSet<>(Comparator.<QueueRecord>comparingInt(
+                    queue -> Objects.requireNonNull(queue.replicas()).replicas().size())
+            .thenComparing(BY_ID));
+    private int oldMoves;
+    private long changes;
+
+    ReplicaIndex() {}
+
+    void add(QueueRecord queue) {
+        count(queue, 1);
+    }
+
+    void remove(QueueRecord queue) {
+        count(queue, -1);
+    }
+
+    private void count(QueueRecord queue, int step) {
+        OnNode home = on(queue.home().node());
+        home.homes += step;
+        oldMoves += queue.move() == null ? 0 : step;
+        ReplicaSet set = queue.replicas();
+        if (set == null) {
+            return;
+        }
+        changes++;
+        for (NodeId node : set.nodes()) {
+            on(node).replicas += step;
+            if (!set.inSync().contains(node)) {
+                update(on(node).outOfSync, queue, step);
+            }
+        }
+        NodeId successor = set.successor();
+        if (successor != null) {
+            update(on(successor).awaitedAsSuccessor, queue, step);
+            update(home.handingOver, queue, step);
+        }
+        if (set.replicas().size() < queue.targetReplicas()) {
+            update(belowTarget, queue, step);
+        }
+    }
+
+    private static void update(Set<QueueRecord> queues, QueueRecord queue, int step) {
+        if (step > 0) {
+            queues.add(queue);
+        } else {
+            queues.remove(queue);
+        }
+    }
+
+    private OnNode on(NodeId node) {
+        return nodes.computeIfAbsent(node, unused -> new OnNode());
+    }
+
+    /** How many queues a node leads or is the home of. */
+    int homesOn(NodeId node) {
+        return on(node).homes;
+    }
+
+    /** How many replicas a node has, leaders included. */
+    public int replicasOn(NodeId node) {
+        return on(node).replicas;
+    }
+
+    /** The queues whose replica on this node is not in sync. */
+    public Collection<QueueRecord> outOfSyncOn(NodeId node) {
+        return Collections.unmodifiableSet(on(node).outOfSync);
+    }
+
+    /** The queues that are to be handed over to this node. */
+    public Collection<QueueRecord> handingOverTo(NodeId node) {
+        return Collections.unmodifiableSet(on(node).awaitedAsSuccessor);
+    }
+
+    /** The queues that this node leads and is to hand over. */
+    public Collection<QueueRecord> handingOverFrom(NodeId node) {
+        return Collections.unmodifiableSet(on(node).handingOver);
+    }
+
+    /** The queues with fewer replicas than their target; those with the fewest come first. */
+    public Collection<QueueRecord> belowTarget() {
+        return Collections.unmodifiableSet(belowTarget);
+    }
+
+    /** Whether a move that began before {@link ClusterRecord#REPLICATION} is still running. */
+    boolean hasOldMoves() {
+        return oldMoves > 0;
+    }
+
+    /** Rises whenever a queue with replicas is declared, changed or deleted. */
+    public long changes() {
+        return changes;
+    }
+}

@@ -1,0 +1,33 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.node.NodeId;
+
+/**
+ * A change of a {@link ReplicaSet} that its leader or the controller asks for. It is skipped if it is stale or impossible.
+ *
+ * @param version of the set that the request is based on
+ * @param node the replica concerned; the leader's own for {@link Kind#NEW_EPOCH}
+ * @param seen for {@link Kind#HAND_OVER}: the highest position that may have been delivered
+ */
+public record ReplicaRequest(String vhost, String name, long queueId, long version, Kind kind, NodeId node, long seen) {
+    /** What is asked for. */
+    public enum Kind {
+        /** The replica has flushed every safe record, and the leader waits for it from now on. */
+        ADD_IN_SYNC,
+        /** The replica is slow, full or unreachable. Skipped if fewer than the minimum would stay in sync. */
+        REMOVE_IN_SYNC,
+        /** The leader has resigned, and this replica, which is in sync, is to lead. */
+        HAND_OVER,
+        /** The same leader continues in a new epoch. */
+        NEW_EPOCH,
+        /** From the controller: the queue has too few replicas and gets one on this node. */
+        GROW,
+        /** From the controller: the target of a move has been down for too long. */
+        CANCEL_MOVE
+    }
+
+    /** A request about this version of a queue's set. */
+    public static ReplicaRequest of(QueueRecord queue, ReplicaSet set, Kind kind, NodeId node) {
+        return new ReplicaRequest(queue.vhost(), queue.name(), queue.id(), set.version(), kind, node, Long.MAX_VALUE);
+    }
+}

@@ -1,0 +1,104 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a queue's replicas are, which one leads, and which are in sync.
+ *
+ * @param leader always on a node with a replica; it leads only if {@link #hasLeader}
+ * @param epoch rises with each change or restart of the leader
+ * @param inSync the replicas that have every safe record; only they may lead
+ * @param minimum how many replicas must be in sync for a record to become safe
+ * @param size how many replicas the declaration or an operator asked for; see {@link QueueRecord#targetReplicas}
+ * @param version rises with each change; a {@link ReplicaRequest} for another version is skipped
+ * @param seen positions up to here may have been delivered before this epoch; {@link Long#MAX_VALUE} unless it began with a hand-over
+ * @param restartEpoch the last epoch that began with the restart of the only replica, which may have reused positions; claims from earlier
+ *     epochs are void
+ * @param successor the replica that the leader is to hand over to, once that is in sync
+ * @param leaving the replica that is dropped after that hand-over
+ * @param isMove whether the successor was added to replace the leaving replica
+ */
+public record ReplicaSet(
+        List<Replica> replicas,
+        Incarnation leader,
+        long epoch,
+        List<NodeId> inSync,
+        int minimum,
+        int size,
+        long version,
+        long seen,
+        long restartEpoch,
+        @Nullable NodeId successor,
+        @Nullable NodeId leaving,
+        boolean isMove) {
+    /** The number of replicas of a quorum queue, unless an argument or a setting gives another. */
+    public static final int DEFAULT_SIZE = 3;
+
+    /** Above every position that was given without epochs. */
+    private static final long BASE_POSITION = 1L << 62;
+
+    private static final long POSITIONS_PER_EPOCH = 1L << 36;
+
+    public ReplicaSet {
+        replicas = List.copyOf(replicas);
+        inSync = List.copyOf(inSync);
+    }
+
+    /** The set of a queue that has had only this replica so far. */
+    public static ReplicaSet of(QueueSite site, int size) {
+        NodeId node = site.node().node();
+        List<Replica> only = List.of(new Replica(node, site.id(), 1));
+        return new ReplicaSet(only, site.node(), 1, List.of(node), 1, size, 1, Long.MAX_VALUE, 0, null, null, false);
+    }
+
+    /** The replica on a node, or null. */
+    public @Nullable Replica replicaOn(NodeId node) {
+        for (Replica replica : replicas) {
+            if (replica.node().equals(node)) {
+                return replica;
+            }
+        }
+        return null;
+    }
+
+    /** The nodes that have a replica. */
+    public List<NodeId> nodes() {
+        return replicas.stream().map(Replica::node).toList();
+    }
+
+    /** False when no replica is in sync: the queue is down until an operator forces a leader. */
+    public boolean hasLeader() {
+        return inSync.contains(leader.node());
+    }
+
+    /** The leader's replica. */
+    public QueueSite site() {
+        return new QueueSite(
+                leader, Objects.requireNonNull(replicaOn(leader.node())).storeId());
+    }
+
+    /** The first position that this epoch's leader may give. */
+    public long firstPosition() {
+        return BASE_POSITION + epoch * POSITIONS_PER_EPOCH;
+    }
+
+    /** The last position that this epoch's leader may give. */
+    public long lastPosition() {
+        return firstPosition() + POSITIONS_PER_EPOCH - 1;
+    }
+
+    /** Whether enough replicas in sync are online for the queue to confirm messages. */
+    public boolean hasMinimum(Predicate<NodeId> isOnline) {
+        return inSync.stream().filter(isOnline).count() >= minimum;
+    }
+
+    /** Whether the queue needs this node's replica to have its minimum online. */
+    public boolean isCritical(NodeId node, Predicate<NodeId> isOnline) {
+        return inSync.contains(node) && !hasMinimum(isOnline.and(other -> !other.equals(node)));
+    }
+}
