@@ -10,6 +10,7 @@ import io.jumpmq.store.catalog.CatalogJournal;
 import io.jumpmq.store.catalog.CatalogRecovery;
 import io.jumpmq.store.catalog.JournalRecorder;
 import io.jumpmq.store.catalog.LocalCatalogLog;
+import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.disk.DirectoryGuard;
 import io.jumpmq.store.disk.MeasuredDisk;
 import io.jumpmq.store.disk.StoreFailure;
@@ -100,7 +101,8 @@ public final class DiskStore {
                 settings.diskFreeLimitBytes(),
                 settings.maxUnflushedBytes(),
                 settings.onDamage() == StoreSettings.OnDamage.STOP);
-        messages = new DiskMessageStore(context, options, new SlotReader(formats), counters);
+        messages = new DiskMessageStore(
+                context, options, new SlotReader(formats), new LostDataMark(disks.catalog()), counters);
         raft = new RaftDirectory(disks.consensus(), found.consensus(), guard, failure);
         recorder =
                 new JournalRecorder(journal, messages::queues, messages::whenFlushed, raft::hasRoom, failure, nanoTime);

@@ -29,6 +29,11 @@ public interface MessageStore {
         }
 
         @Override
+        public void whenCatalogFlushed(Runnable action) {
+            action.run();
+        }
+
+        @Override
         public boolean mayHaveLostData() {
             return false;
         }
@@ -89,10 +94,16 @@ public interface MessageStore {
      */
     void whenFlushed(Loop loop, Runnable action);
 
+    /**
+     * Runs an action on any thread once all that the catalog's journal holds now is flushed, under any setting. Does not wait for
+     * messages that have no room on the disk. Any thread.
+     */
+    void whenCatalogFlushed(Runnable action);
+
     /** Whether a repair may have removed data, so that this node's replicas must not count as in sync. Any thread. */
     boolean mayHaveLostData();
 
-    /** Removes that mark, once the catalog has durably recorded the loss. Any thread; does not wait for the disk. */
+    /** Removes that mark, once the catalog has durably recorded the loss. Any thread; takes effect a moment later. */
     void clearLostData();
 
     /** Whether it cannot take more for now. Any thread. */

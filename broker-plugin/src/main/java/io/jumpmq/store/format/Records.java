@@ -6,6 +6,8 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ChangeCodec;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.Stamp;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +28,7 @@ public final class Records {
     /** The end of the segment before, at the start of each: {@code long number, long end}. */
     public static final byte START = 1;
 
-    /** {@code byte flags, long queue, long position, long expiresAt, int fate, exchange, key, header, body}. */
+    /** {@code byte flags, long queue, long position, long expiresAt, int fate, [stamp], exchange, key, header, body}. */
     public static final byte MESSAGE = 2;
 
     /** {@code long queue, int count, long position…}. */
@@ -91,6 +93,16 @@ public final class Records {
 
     public static final byte PERSISTENT = 1;
 
+    /** A bit of a message's state that {@link DeliveryState} leaves free: a stamp follows. */
+    private static final int STAMPED = 1 << 28;
+
+    private static final int STAMP_BYTES = 3 * Long.BYTES;
+
+    private static final int STATE_AT = 1 + 1 + 8 + 8 + 8;
+
+    /** Where the stamp is in a message's payload, or else the exchange. */
+    private static final int STAMP_AT = STATE_AT + Integer.BYTES;
+
     /** Where a message's format begins in its flags. */
     private static final int FORMAT_SHIFT = 1;
 
@@ -110,32 +122,32 @@ public final class Records {
         return (length + ALIGNMENT - 1) & -ALIGNMENT;
     }
 
-    public static int messageSize(Message message, int exchangeBytes) {
+    public static int messageSize(Stored stored, int exchangeBytes) {
+        Message message = stored.message();
         return padded(ENVELOPE
                 + MESSAGE_FIXED
+                + (stored.stamp() == null ? 0 : STAMP_BYTES)
                 + exchangeBytes
                 + message.routingKey().length
                 + message.header().encoded().length
                 + message.body().length);
     }
 
-    public static void putMessage(
-            ByteBuffer out,
-            boolean persistent,
-            long queue,
-            long position,
-            long expiresAtMillis,
-            int deliveryCount,
-            byte[] exchange,
-            Message message) {
+    public static void putMessage(ByteBuffer out, long queue, Stored stored, int state, byte[] exchange) {
+        Message message = stored.message();
+        Stamp stamp = stored.stamp();
         byte[] header = message.header().encoded();
+        int flags = message.header().format().number() << FORMAT_SHIFT | (stored.persistent() ? PERSISTENT : 0);
         out.put(MESSAGE)
-                .put((byte) (message.header().format().number() << FORMAT_SHIFT | (persistent ? PERSISTENT : 0)))
+                .put((byte) flags)
                 .putLong(queue)
-                .putLong(position)
-                .putLong(expiresAtMillis)
-                .putInt(deliveryCount)
-                .put((byte) exchange.length)
+                .putLong(stored.position())
+                .putLong(stored.expiresAtMillis())
+                .putInt(stamp == null ? state : state | STAMPED);
+        if (stamp != null) {
+            out.putLong(stamp.origin()).putLong(stamp.number()).putLong(stamp.refused());
+        }
+        out.put((byte) exchange.length)
                 .put(exchange)
                 .put((byte) message.routingKey().length)
                 .put(message.routingKey())
@@ -234,10 +246,32 @@ public final class Records {
         return Byte.toUnsignedInt(in.get(at + 1)) >>> FORMAT_SHIFT;
     }
 
+    /** The {@link DeliveryState} in a message's payload. */
+    public static int state(ByteBuffer in, int at) {
+        return in.getInt(at + STATE_AT) & ~STAMPED;
+    }
+
+    /** Overwrites that state. */
+    public static void putState(ByteBuffer payload, int at, int state) {
+        payload.putInt(at + STATE_AT, state | (payload.getInt(at + STATE_AT) & STAMPED));
+    }
+
+    /** The stamp in a message's payload, if it has one. */
+    public static @Nullable Stamp stamp(ByteBuffer in, int at) {
+        int from = at + STAMP_AT;
+        return exchangeAt(in, at) == from
+                ? null
+                : new Stamp(in.getLong(from), in.getLong(from + Long.BYTES), in.getLong(from + 2 * Long.BYTES));
+    }
+
+    private static int exchangeAt(ByteBuffer in, int at) {
+        return at + STAMP_AT + ((in.getInt(at + STATE_AT) & STAMPED) == 0 ? 0 : STAMP_BYTES);
+    }
+
     /** The message of a payload of that type and format; its body's length is what is left. */
     public static Message message(ByteBuffer payload, MessageFormat format) {
         ByteBuffer in = payload.duplicate();
-        in.position(in.position() + 1 + 1 + 8 + 8 + 8 + 4);
+        in.position(exchangeAt(in, in.position()));
         String exchange = new String(bytes(in, Byte.toUnsignedInt(in.get())), UTF_8);
         byte[] key = bytes(in, Byte.toUnsignedInt(in.get()));
         byte[] header = bytes(in, in.getInt());
@@ -247,7 +281,7 @@ public final class Records {
     /** Size of the body of a message's payload; null when the lengths within do not fit. */
     public static @Nullable Integer bodyBytes(ByteBuffer in, int at, int length) {
         int end = at + length;
-        int next = at + 1 + 1 + 8 + 8 + 8 + 4;
+        int next = exchangeAt(in, at);
         if (next >= end) {
             return null;
         }

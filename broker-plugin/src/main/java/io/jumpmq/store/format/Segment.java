@@ -16,7 +16,8 @@ public final class Segment {
     /** Version 1 had neither manifests nor notes of what was flushed. */
     private static final int OLDEST_VERSION = 1;
 
-    private static final int VERSION = 2;
+    /** Version 3 added stamps and the annotated mark to messages. */
+    public static final int VERSION = 3;
 
     public final long number;
     public final Disk.File file;

@@ -29,8 +29,10 @@ final class Compaction {
     /** Of the oldest segment, when what is left of it is being carried on. */
     private @Nullable SegmentScan carrying;
 
-    /** Where the last carried record ends: until that is flushed, the oldest segment stays. */
-    private @Nullable Commit carried;
+    /** The segments up to this number were empty when the log ended at {@link #emptied}. They stay until that is flushed. */
+    private long emptyThrough;
+
+    private @Nullable Commit emptied;
 
     Compaction(
             SegmentTable segments,
@@ -61,19 +63,26 @@ final class Compaction {
             }
             carry(oldest);
         }
-        boolean safe = carried == null || progress.covers(carried);
-        if (oldest.liveBytes > 0 || !safe || !progress.isBeyond(oldest)) {
+        if (oldest.liveBytes > 0 || !isFlushedAsEmpty(oldest)) {
             return null;
         }
-        carried = null;
         carrying = null;
         segments.remove(oldest);
         return oldest;
     }
 
-    /** What was written last takes the place of a record in an older segment. */
-    void noteCarried() {
-        carried = writer.end();
+    /** Whether the records that emptied a segment are flushed: copies, replacements, and deletions that count in their order. */
+    private boolean isFlushedAsEmpty(Segment oldest) {
+        if (emptied == null || emptyThrough < oldest.number) {
+            emptied = writer.end();
+            for (Segment segment : segments.all()) {
+                if (segment.liveBytes > 0 || segment == writer.active()) {
+                    break;
+                }
+                emptyThrough = segment.number;
+            }
+        }
+        return progress.covers(emptied);
     }
 
     /** Copies some of what is left of the oldest segment to the end. */
@@ -132,12 +141,11 @@ final class Compaction {
         int payloadAt = out.position();
         out.put(in.slice(at, scan.length()));
         if (scan.type() == Records.MESSAGE) {
-            out.putInt(payloadAt + 26, deliveries);
+            Records.putState(out, payloadAt, deliveries);
         }
         long offset = writer.endRecord();
         Segment into = writer.active();
         index.put(queue, position, into, offset, size, bodyBytes);
-        noteCarried();
         if (persistent && scan.type() == Records.DAMAGED) {
             SegmentSummary.damaged(into.summary, index.quarantine().get(queue, position), offset, size, bodyBytes);
         } else if (persistent) {
@@ -198,7 +206,6 @@ final class Compaction {
                 .put(raw);
         long copiedTo = writer.endRecord();
         index.put(queue, position, writer.active(), copiedTo, size, body);
-        noteCarried();
         SegmentSummary.damaged(writer.active().summary, message, copiedTo, size, body);
         return true;
     }

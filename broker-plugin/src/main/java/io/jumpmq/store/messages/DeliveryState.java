@@ -1,17 +1,18 @@
 package io.jumpmq.store.messages;
 
 import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Priorities;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message's delivery state in four bytes. The lower three count how often it was requeued. The upper one says why it died,
- * while it waits to be dead-lettered. The two highest bits, the mark, say whether its priority is high for a quorum queue, so that
- * a start need not read the message. They are zero in records of a requeue, and in messages that earlier releases wrote.
+ * A message's state in four bytes. The lower bits are its {@linkplain Inventory#state delivery count and death}; one more says that
+ * it was annotated. The two highest bits, the mark, say whether its priority is high for a quorum queue, so that a start need not
+ * read the message. They are zero in records of a requeue, and in messages that earlier releases wrote.
  */
 public final class DeliveryState {
-    private static final int REASON_SHIFT = 24;
-    private static final int MAX_COUNT = (1 << REASON_SHIFT) - 1;
+    static final int ANNOTATED = 1 << 29;
 
     private static final int URGENCY_SHIFT = 30;
 
@@ -36,32 +37,30 @@ public final class DeliveryState {
     }
 
     public static int of(int count, @Nullable DeathReason reason) {
-        return Math.min(count, MAX_COUNT) | number(reason) << REASON_SHIFT;
+        return Inventory.state(count, reason);
+    }
+
+    /** The state in a message's record. */
+    static int of(Stored message) {
+        int state = of(message.deliveryCount(), message.death()) | (message.annotated() ? ANNOTATED : 0);
+        return withMark(state, markOf(message.message().header().priority()));
+    }
+
+    /** Only the delivery count and the death. */
+    static int deliveries(int fate) {
+        return fate & (ANNOTATED - 1);
     }
 
     public static int count(int fate) {
-        return fate & MAX_COUNT;
+        return Inventory.count(fate);
     }
 
     /** Null: it did not die. */
     public static @Nullable DeathReason reason(int fate) {
-        int number = withMark(fate, UNMARKED) >>> REASON_SHIFT;
-        for (DeathReason reason : DeathReason.values()) {
-            if (number(reason) == number) {
-                return reason;
-            }
-        }
-        return null;
+        return Inventory.death(deliveries(fate));
     }
 
-    private static int number(@Nullable DeathReason reason) {
-        return reason == null
-                ? 0
-                : switch (reason) {
-                    case REJECTED -> 1;
-                    case EXPIRED -> 2;
-                    case MAXLEN -> 3;
-                    case DELIVERY_LIMIT -> 4;
-                };
+    public static boolean isAnnotated(int fate) {
+        return (fate & ANNOTATED) != 0;
     }
 }

@@ -1,24 +1,27 @@
 package io.jumpmq.store.messages;
 
+import io.jumpmq.broker.queue.Inventory;
 import io.jumpmq.broker.queue.LogListener.Recovered;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.runtime.DamagedMessage;
-import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;
 import io.jumpmq.store.messages.MessageSegments.Slot;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Where the messages of all queues are, and how much of each segment they take. */
 public final class MessageIndex {
     /** How much {@link #readPriorities} reads at a time. */
     private static final int READ_BYTES = 1 << 20;
+
+    private static final int REMOVED_AT_ONCE = 32;
 
     private final SegmentTable segments;
     private final Map<Long, QueueIndex> queues = new ConcurrentHashMap<>();
@@ -58,33 +61,69 @@ public final class MessageIndex {
 
     /** What there is of a queue. */
     public Recovered recovered(long queue) {
+        return recovered(queue, Map.of());
+    }
+
+    /** What there is of a queue, together with messages that are not written yet, by position. */
+    public Recovered recovered(long queue, Map<Long, Stored> unwritten) {
+        Census.OfQueue census = new Census.OfQueue();
+        count(queue, unwritten, census);
         QueueIndex index = queues.get(queue);
-        if (index == null || index.count() == 0) {
-            return Recovered.NOTHING;
-        }
-        long seen = stoppedInOrder ? index.seen : Long.MAX_VALUE;
-        return new Recovered(index.first(), index.last(), seen, index.dead(), index.ready());
+        return census.result(stoppedInOrder ? (index == null ? -1 : index.seen) : Long.MAX_VALUE);
     }
 
-    /** Reads the messages whose priority a queue's settings require and their marks do not give. */
+    /** The positions of a queue, together with messages that are not written yet. */
+    public Inventory inventory(long queue, Map<Long, Stored> unwritten) {
+        Set<Long> unreadable = new HashSet<>(quarantine.positions(queue));
+        unreadable.removeAll(unwritten.keySet());
+        Census.OfReplica census = new Census.OfReplica(unreadable);
+        count(queue, unwritten, census);
+        return census.result();
+    }
+
+    private void count(long queue, Map<Long, Stored> unwritten, Census census) {
+        QueueIndex index = queues.get(queue);
+        if (index != null) {
+            index.count((position, bodyBytes, state, priority, persistent) -> {
+                if (unwritten.isEmpty() || !unwritten.containsKey(position)) {
+                    census.add(position, bodyBytes, state, priority, persistent);
+                }
+            });
+        }
+        unwritten.forEach((position, stored) -> census.add(
+                position,
+                stored.message().body().length,
+                DeliveryState.of(stored),
+                stored.message().header().priority(),
+                stored.persistent()));
+    }
+
+    /** Reads the messages whose priority a queue's settings require and the index does not know. */
     public void readPriorities(long queue, QueueSettings settings, SlotReader reader) {
-        if (settings.maxPriority() > 0) {
-            readPriorities(queue, (mark, priority) -> true, reader);
-        } else if (settings.quorum()) {
-            readPriorities(queue, (mark, priority) -> mark == DeliveryState.UNMARKED, reader);
+        List<Slot> slots = withoutPriority(queue, settings, 0);
+        while (!slots.isEmpty()) {
+            prioritize(queue, reader.read(slots).messages());
+            slots = withoutPriority(queue, settings, slots.get(slots.size() - 1).position() + 1);
         }
     }
 
-    /** An unreadable message keeps the priority that its mark implies. */
-    private void readPriorities(long queue, QueueIndex.Filter filter, SlotReader reader) {
-        List<Slot> slots = find(queue, 0, filter, Integer.MAX_VALUE, READ_BYTES);
-        while (!slots.isEmpty()) {
-            QueueIndex index = of(queue);
-            reader.read(slots)
-                    .messages()
-                    .forEach(one -> index.prioritize(
-                            one.position(), one.message().header().priority()));
-            slots = find(queue, slots.get(slots.size() - 1).position() + 1, filter, Integer.MAX_VALUE, READ_BYTES);
+    /** The next messages whose priority a queue's settings require and the index does not know. */
+    public List<Slot> withoutPriority(long queue, QueueSettings settings, long from) {
+        if (settings.maxPriority() == 0 && !settings.quorum()) {
+            return List.of();
+        }
+        QueueIndex.Filter filter = settings.maxPriority() > 0
+                ? (mark, priority, isExact) -> !isExact
+                : (mark, priority, isExact) -> mark == DeliveryState.UNMARKED;
+        return find(queue, from, filter, Integer.MAX_VALUE, READ_BYTES);
+    }
+
+    /** Records the priorities of messages that were read. An unreadable message keeps the one that its mark implies. */
+    public void prioritize(long queue, List<Stored> messages) {
+        QueueIndex index = queues.get(queue);
+        if (index != null) {
+            messages.forEach(one ->
+                    index.prioritize(one.position(), one.message().header().priority()));
         }
     }
 
@@ -126,14 +165,18 @@ public final class MessageIndex {
     /**
      * A message is there, and no longer where it was before, if it was.
      *
-     * @return its queue's index
+     * @return whether the position was free
      */
-    QueueIndex put(long queue, long position, Segment segment, long offset, int size, int bodyBytes) {
-        QueueIndex index = of(queue);
-        index.put(position, place(segment, offset), size, bodyBytes, free);
+    boolean put(long queue, long position, Segment segment, long offset, int size, int bodyBytes) {
         segment.liveBytes += size;
         liveBytes += size;
-        return index;
+        return of(queue).put(position, place(segment, offset), size, bodyBytes, free);
+    }
+
+    /** Whether a position holds a message, readable or not. */
+    public boolean contains(long queue, long position) {
+        QueueIndex index = queues.get(queue);
+        return index != null && index.place(position) != QueueIndex.NOWHERE;
     }
 
     private void free(long place, int size) {
@@ -157,15 +200,16 @@ public final class MessageIndex {
         return true;
     }
 
-    /** Forgets all messages of a queue from one position to another, and tells which these were. */
-    void removeRange(long queue, long first, long last, LongConsumer removed) {
+    /** Forgets all messages of a queue from one position to another, and returns whether there were any. */
+    boolean removeRange(long queue, long first, long last) {
         QueueIndex index = queues.get(queue);
         if (index == null) {
-            return;
+            return false;
         }
-        long[] some = new long[Records.MAX_DELETIONS];
-        int[] count = {Records.MAX_DELETIONS};
-        while (count[0] == Records.MAX_DELETIONS) {
+        int before = index.count();
+        long[] some = new long[REMOVED_AT_ONCE];
+        int[] count = {REMOVED_AT_ONCE};
+        while (count[0] == REMOVED_AT_ONCE) {
             count[0] = 0;
             index.visit(first, (position, place, size, body) -> {
                 if (position > last) {
@@ -173,14 +217,14 @@ public final class MessageIndex {
                 }
                 free(place, size);
                 some[count[0]++] = position;
-                return count[0] < Records.MAX_DELETIONS;
+                return count[0] < REMOVED_AT_ONCE;
             });
             for (int i = 0; i < count[0]; i++) {
                 index.remove(some[i]);
                 quarantine.remove(queue, some[i]);
-                removed.accept(some[i]);
             }
         }
+        return index.count() < before;
     }
 
     /** Forgets a queue with all its messages. */

@@ -3,6 +3,7 @@ package io.jumpmq.store.messages;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.NotWrittenException;
@@ -13,7 +14,6 @@ import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;
 import io.jumpmq.value.ShortString;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -68,7 +68,7 @@ public final class MessageSegments {
     private final long segmentBytes;
     private final SegmentTable segments = new SegmentTable();
     private final MessageIndex index = new MessageIndex(segments);
-    private final PendingDeletions deletions = new PendingDeletions();
+    private final PendingNotes notes = new PendingNotes(index);
 
     private SegmentWriter writer;
     private FlushProgress progress;
@@ -125,95 +125,69 @@ public final class MessageSegments {
 
     // Writing.
 
-    /** Whether this message can be appended now, whatever room the disk has. */
-    public boolean hasRoom(Message message) {
+    /** Writes the deletions that must precede a message, and returns whether it can be appended now, whatever room the disk has. */
+    public boolean makeRoom(long queue, Stored message) throws IOException {
+        if (notes.precede(queue, message.position())) {
+            notes.write(writer);
+            if (notes.precede(queue, message.position())) {
+                return false;
+            }
+        }
         return writer.hasRoom(Records.messageSize(message, ShortString.MAX_BYTES));
     }
 
-    /**
-     * Appends a message.
-     *
-     * @param persistent whether it is to be there after a restart
-     */
-    public void append(long queue, long position, Message message, long expiresAtMillis, int fate, boolean persistent)
-            throws IOException {
-        int priority = message.header().priority();
-        int deliveries = DeliveryState.withMark(fate, DeliveryState.markOf(priority));
+    /** Appends a message, after {@link #makeRoom}. It replaces a message at its position, also a quarantined one. */
+    public void append(long queue, Stored stored) throws IOException {
+        Message message = stored.message();
+        long position = stored.position();
+        int state = DeliveryState.of(stored);
         byte[] exchange = message.exchange().getBytes(UTF_8);
-        int size = Records.messageSize(message, exchange.length);
-        ByteBuffer out = writer.beginMessage(size);
-        Records.putMessage(out, persistent, queue, position, expiresAtMillis, deliveries, exchange, message);
+        int size = Records.messageSize(stored, exchange.length);
+        Records.putMessage(writer.beginMessage(size), queue, stored, state, exchange);
         long offset = writer.endRecord();
         int body = message.body().length;
-        index.put(queue, position, writer.active(), offset, size, body).appended(position, deliveries, priority);
-        if (persistent) {
-            SegmentSummary.message(writer.active().summary, queue, position, offset, size, body, deliveries);
+        boolean isNew = index.put(queue, position, writer.active(), offset, size, body);
+        index.of(queue).appended(position, state, message.header().priority(), stored.persistent(), isNew);
+        if (!isNew) {
+            index.quarantine().remove(queue, position);
         }
-    }
-
-    /** Appends a message once more, which says something else now; unless there is no room: then only a restart brings the old one back. */
-    public void annotated(
-            long queue, long position, Message message, long expiresAtMillis, int fate, boolean persistent)
-            throws IOException {
-        QueueIndex known = index.known(queue);
-
-        if (known != null && known.place(position) != QueueIndex.NOWHERE && hasRoom(message)) {
-            long before = known.place(position) >>> Integer.SIZE;
-            append(queue, position, message, expiresAtMillis, fate, persistent);
-            if (before != writer.active().number) {
-                compaction.noteCarried();
-            }
+        if (stored.persistent()) {
+            SegmentSummary.message(writer.active().summary, queue, position, offset, size, body, state);
         }
     }
 
     /** Deletes a message; without effect if it is not there. */
     public void delete(long queue, long position) {
         if (index.remove(queue, position)) {
-            deletions.add(queue, position);
+            notes.add(queue, position);
         }
     }
 
-    /** Deletes all messages of a queue from one position to another. */
-    public void deleteRange(long queue, long first, long last) throws IOException {
-        int size = Records.size(3);
-        if (!writer.hasRoomForNote(size)) { // Then they wait one by one, as no more than there are messages.
-            index.removeRange(queue, first, last, position -> deletions.add(queue, position));
-            return;
+    /** Deletes all messages of a queue from one position to another. A crash keeps ranges and later messages in their order. */
+    public void deleteRange(long queue, long first, long last) {
+        if (index.removeRange(queue, first, last)) {
+            notes.addRange(queue, first, last);
         }
-        index.removeRange(queue, first, last, position -> {});
-        writer.beginNote(size)
-                .put(Records.RANGE_DELETED)
-                .putLong(queue)
-                .putLong(first)
-                .putLong(last);
-        writer.endRecord();
-        SegmentSummary.rangeDeleted(writer.active().summary, queue, first, last);
     }
 
     /** Deletes a queue with all its messages. */
     public void deleteQueue(long queue) {
         index.removeQueue(queue);
-        deletions.add(queue);
+        notes.add(queue);
     }
 
-    /** Notes how often a message came back to its queue. */
-    public void returned(long queue, long position, int deliveryCount) throws IOException {
-        QueueIndex known = index.known(queue);
-        if (known == null || known.place(position) == QueueIndex.NOWHERE) {
-            return;
+    /** Sets the delivery count and the death of a message; without effect if it is not there. */
+    public void returned(long queue, long position, int state) {
+        if (index.contains(queue, position)) {
+            index.of(queue).returned(position, state);
+            notes.addState(queue, position);
         }
-        known.returned(position, deliveryCount);
-        int size = Records.padded(Records.ENVELOPE + 1 + 2 * Long.BYTES + Integer.BYTES);
-        if (!writer.hasRoomForNote(size)) {
-            return; // Only a crash before there is room brings a lower count back.
-        }
-        writer.beginNote(size)
-                .put(Records.RETURNED)
-                .putLong(queue)
-                .putLong(position)
-                .putInt(deliveryCount);
-        writer.endRecord();
-        SegmentSummary.returned(writer.active().summary, queue, position, deliveryCount);
+    }
+
+    /** Appends the deletions and states that are pending; false when the disk has no room for all of them. */
+    public boolean appendNotes() throws IOException {
+        notes.write(writer);
+        return notes.isEmpty();
     }
 
     /**
@@ -239,7 +213,7 @@ public final class MessageSegments {
     }
 
     private void noteStop(Map<Long, Long> seen) throws IOException {
-        deletions.write(writer);
+        notes.write(writer);
         for (Map.Entry<Long, Long> queue : seen.entrySet()) {
             writer.beginNote(Records.size(2))
                     .put(Records.SEEN)
@@ -257,7 +231,7 @@ public final class MessageSegments {
      * @return what has to be flushed for that to be durable; null when there was nothing
      */
     public @Nullable Commit write() throws IOException {
-        deletions.write(writer);
+        notes.write(writer);
         noteFlushed();
         return writer.write();
     }
@@ -285,7 +259,8 @@ public final class MessageSegments {
 
     /** Where the next messages of a queue with these priorities are, from a position on; at least one if there is any. */
     public List<Slot> find(long queue, long from, Priorities priorities, int maxMessages, int maxBytes) {
-        return index.find(queue, from, (mark, priority) -> priorities.contains(priority), maxMessages, maxBytes);
+        return index.find(
+                queue, from, (mark, priority, isExact) -> priorities.contains(priority), maxMessages, maxBytes);
     }
 
     // Space, and what cannot be read.
@@ -298,6 +273,14 @@ public final class MessageSegments {
     /** {@link Compaction#quarantine}. */
     public boolean quarantine(long queue, long position) throws IOException {
         return compaction.quarantine(queue, position);
+    }
+
+    /** Quarantines a message that could not be read at a slot, unless it has been replaced or deleted since. */
+    public void quarantine(long queue, Slot slot) throws IOException {
+        QueueIndex known = index.known(queue);
+        if (known != null && known.place(slot.position) == MessageIndex.place(slot.segment, slot.offset)) {
+            quarantine(queue, slot.position);
+        }
     }
 
     /** Writes the summary of a sealed segment. Any thread. */

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Which messages are known to be damaged. Belongs to whom the segments belong to, but for what any thread may ask. */
@@ -24,6 +25,11 @@ public final class Quarantine {
     boolean contains(long queue, long position) {
         TreeMap<Long, DamagedMessage> ofQueue = byQueue.get(queue);
         return ofQueue != null && ofQueue.containsKey(position);
+    }
+
+    Set<Long> positions(long queue) {
+        TreeMap<Long, DamagedMessage> ofQueue = byQueue.get(queue);
+        return ofQueue == null ? Set.of() : ofQueue.keySet();
     }
 
     /** Notes a message; false when it was known. */
@@ -48,7 +54,7 @@ public final class Quarantine {
     }
 
     void remove(long queue, long position) {
-        TreeMap<Long, DamagedMessage> ofQueue = byQueue.get(queue);
+        TreeMap<Long, DamagedMessage> ofQueue = count == 0 ? null : byQueue.get(queue);
         if (ofQueue != null && ofQueue.remove(position) != null) {
             byQueue.values().removeIf(Map::isEmpty);
             news.removeIf(message -> message.queue() == queue && message.position() == position);

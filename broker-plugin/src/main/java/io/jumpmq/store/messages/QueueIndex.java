@@ -1,27 +1,30 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.queue.LogListener.Died;
-import io.jumpmq.broker.queue.LogListener.Group;
 import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.store.format.Records;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Where one queue's messages are, by position: 16 bytes each, in blocks that go when they are empty. */
 public final class QueueIndex {
     private static final int BLOCK = 128;
-    private static final int MARK_BITS = Records.ALIGNMENT - 1;
+    private static final int MARK_BITS = 3;
+    private static final int TRANSIENT = 4;
+
+    /** The message's priority is the one in its header, not one that its mark implies. */
+    private static final int EXACT = Integer.MIN_VALUE;
+
+    private static final int FLAGS = EXACT | (Records.ALIGNMENT - 1);
 
     /** Of a message that is not there. */
     static final long NOWHERE = 0;
 
     private final TreeMap<Long, Block> blocks = new TreeMap<>();
 
-    /** The {@link DeliveryState} of those that have come back or died; most queues have none. */
+    /** The {@link DeliveryState} of those that have come back, died or been annotated; most queues have none. */
     private @Nullable Map<Long, Integer> deliveryCounts;
 
     private int count;
@@ -33,7 +36,7 @@ public final class QueueIndex {
         /** Segment and offset, {@link #NOWHERE} for none. */
         final long[] places = new long[BLOCK];
 
-        /** Sizes of the records. These are aligned, which leaves the lowest bits for the {@linkplain DeliveryState#mark mark}. */
+        /** Sizes of the records. These are aligned, which leaves bits for the {@linkplain DeliveryState#mark mark} and two flags. */
         final int[] sizes = new int[BLOCK];
 
         final int[] bodies = new int[BLOCK];
@@ -48,8 +51,8 @@ public final class QueueIndex {
         }
 
         /** Sets a message's priority, and the mark that follows from it. */
-        void prioritize(int at, int priority) {
-            sizes[at] = size(at) | DeliveryState.markOf(priority);
+        void prioritize(int at, int priority, boolean isExact) {
+            sizes[at] = (sizes[at] & ~(MARK_BITS | EXACT)) | DeliveryState.markOf(priority) | (isExact ? EXACT : 0);
             if (priorities == null && priority != 0) {
                 priorities = new byte[BLOCK];
             }
@@ -59,7 +62,7 @@ public final class QueueIndex {
         }
 
         int size(int at) {
-            return sizes[at] & ~MARK_BITS;
+            return sizes[at] & ~FLAGS;
         }
 
         int mark(int at) {
@@ -67,10 +70,10 @@ public final class QueueIndex {
         }
     }
 
-    /** Selects messages by their {@linkplain DeliveryState#mark mark} and priority. */
+    /** Selects messages by their {@linkplain DeliveryState#mark mark} and priority, and by whether that is exact. */
     @FunctionalInterface
     interface Filter {
-        boolean selects(int mark, int priority);
+        boolean selects(int mark, int priority, boolean isExact);
     }
 
     /** Called with each message. */
@@ -90,13 +93,13 @@ public final class QueueIndex {
         void replaced(long place, int size);
     }
 
-    /** Puts a message there. */
-    void put(long position, long place, int size, int body, Replaced replaced) {
+    /** Puts a message there, or moves it; true if the position was free. */
+    boolean put(long position, long place, int size, int body, Replaced replaced) {
         Block block = blocks.computeIfAbsent(position / BLOCK, unused -> new Block());
         int at = (int) (position % BLOCK);
         long before = block.places[at];
         if (before == NOWHERE) {
-            block.prioritize(at, 0);
+            block.prioritize(at, 0, false);
             block.live++;
             count++;
 
@@ -104,8 +107,9 @@ public final class QueueIndex {
             replaced.replaced(before, block.size(at));
         }
         block.places[at] = place;
-        block.sizes[at] = size | (before == NOWHERE ? DeliveryState.UNMARKED : block.mark(at));
+        block.sizes[at] = size | (before == NOWHERE ? DeliveryState.UNMARKED : block.sizes[at] & FLAGS);
         block.bodies[at] = body;
+        return before == NOWHERE;
     }
 
     long place(long position) {
@@ -122,17 +126,6 @@ public final class QueueIndex {
     int bodyBytes(long position) {
         Block block = blocks.get(position / BLOCK);
         return block == null ? 0 : block.bodies[(int) (position % BLOCK)];
-    }
-
-    /** Those that died and are kept until their dead letters are safe, in the order of their positions. */
-    List<Died> dead() {
-        return deliveryCounts == null
-                ? List.of()
-                : deliveryCounts.keySet().stream()
-                        .filter(this::isDead)
-                        .sorted()
-                        .map(position -> new Died(position, bodyBytes(position)))
-                        .toList();
     }
 
     /** Takes a message out. */
@@ -155,7 +148,7 @@ public final class QueueIndex {
 
     /** Visits messages in the order of their positions, from one on. The visitor must not change anything. */
     public void visit(long from, Visitor visitor) {
-        visit(from, (mark, priority) -> true, visitor);
+        visit(from, (mark, priority, isExact) -> true, visitor);
     }
 
     /** The same, of those that a filter selects. */
@@ -165,7 +158,7 @@ public final class QueueIndex {
             Block block = entry.getValue();
             for (int at = (int) Math.max(0, from - base); at < BLOCK; at++) {
                 if (block.places[at] != NOWHERE
-                        && filter.selects(block.mark(at), block.priority(at))
+                        && filter.selects(block.mark(at), block.priority(at), (block.sizes[at] & EXACT) != 0)
                         && !visitor.visit(base + at, block.places[at], block.size(at), block.bodies[at])) {
                     return;
                 }
@@ -173,50 +166,48 @@ public final class QueueIndex {
         }
     }
 
-    /** Position of the first message; -1 if there is none. */
-    long first() {
-        long[] found = {-1};
-        visit(0, (position, place, size, body) -> {
-            found[0] = position;
-            return false;
-        });
-        return found[0];
-    }
-
-    long last() {
-        Map.Entry<Long, Block> entry = blocks.lastEntry();
-        if (entry != null) {
-            for (int at = BLOCK - 1; at >= 0; at--) {
-                if (entry.getValue().places[at] != NOWHERE) {
-                    return entry.getKey() * BLOCK + at;
-                }
-            }
-        }
-        return -1;
-    }
-
-    /** Records the state of a message that was read at a start, requeued or dead-lettered. A high mark implies the lowest high priority. */
-    void returned(long position, int fate) {
-        int mark = DeliveryState.mark(fate);
-        appended(position, fate, mark == DeliveryState.HIGH ? Priorities.QUORUM_HIGH : 0);
-    }
-
-    /** Records the {@link DeliveryState} of a message. The priority that came with its first mark stays: its queue has sorted it by that. */
-    void appended(long position, int fate, int priority) {
+    /** Takes the state from the record of a message that a start has found. A high mark implies the lowest high priority. */
+    void found(long position, int fate) {
         Block block = blocks.get(position / BLOCK);
         int at = (int) (position % BLOCK);
-        if (block == null || block.places[at] == NOWHERE) {
-            return;
+        int mark = DeliveryState.mark(fate);
+        if (block != null && block.mark(at) == DeliveryState.UNMARKED && mark != DeliveryState.UNMARKED) {
+            block.prioritize(at, mark == DeliveryState.HIGH ? Priorities.QUORUM_HIGH : 0, false);
         }
-        if (block.mark(at) == DeliveryState.UNMARKED && DeliveryState.mark(fate) != DeliveryState.UNMARKED) {
-            block.prioritize(at, priority);
+        setState(position, fate);
+    }
+
+    /**
+     * Takes the state of a message that was just written.
+     *
+     * @param isNew false: it replaces a message and keeps that one's priority, by which its queue has sorted it
+     */
+    void appended(long position, int fate, int priority, boolean persistent, boolean isNew) {
+        Block block = Objects.requireNonNull(blocks.get(position / BLOCK));
+        int at = (int) (position % BLOCK);
+        if (isNew) {
+            block.prioritize(at, priority, true);
         }
+        block.sizes[at] = (block.sizes[at] & ~TRANSIENT) | (persistent ? 0 : TRANSIENT);
+        setState(position, fate);
+    }
+
+    /** Sets the delivery count and the death of a message, if it is there. */
+    void returned(long position, int fate) {
+        if (place(position) != NOWHERE) {
+            setState(position, DeliveryState.deliveries(fate) | (deliveryCount(position) & DeliveryState.ANNOTATED));
+        }
+    }
+
+    private void setState(long position, int fate) {
         int unmarked = DeliveryState.withMark(fate, DeliveryState.UNMARKED);
-        if (unmarked > 0) {
+        if (unmarked != 0) {
             if (deliveryCounts == null) {
                 deliveryCounts = new HashMap<>();
             }
             deliveryCounts.put(position, unmarked);
+        } else if (deliveryCounts != null) {
+            deliveryCounts.remove(position);
         }
     }
 
@@ -224,31 +215,22 @@ public final class QueueIndex {
     void prioritize(long position, int priority) {
         Block block = blocks.get(position / BLOCK);
         if (block != null) {
-            block.prioritize((int) (position % BLOCK), priority);
+            block.prioritize((int) (position % BLOCK), priority, true);
         }
     }
 
-    /** The messages that did not die, by ascending priority. */
-    List<Group> ready() {
-        int[] counts = new int[Priorities.ALL.highest() + 1];
-        long[] bytes = new long[counts.length];
+    /** Adds its messages to a census. */
+    void count(Census census) {
         blocks.forEach((number, block) -> {
             for (int at = 0; at < BLOCK; at++) {
-                if (block.places[at] != NOWHERE && !isDead(number * BLOCK + at)) {
-                    counts[block.priority(at)]++;
-                    bytes[block.priority(at)] += block.bodies[at];
+                if (block.places[at] != NOWHERE) {
+                    long position = number * BLOCK + at;
+                    int state = deliveryCounts == null ? 0 : deliveryCounts.getOrDefault(position, 0);
+                    census.add(
+                            position, block.bodies[at], state, block.priority(at), (block.sizes[at] & TRANSIENT) == 0);
                 }
             }
         });
-        return IntStream.range(0, counts.length)
-                .filter(priority -> counts[priority] > 0)
-                .mapToObj(priority -> new Group(priority, counts[priority], bytes[priority]))
-                .toList();
-    }
-
-    private boolean isDead(long position) {
-        Integer state = deliveryCounts == null ? null : deliveryCounts.get(position);
-        return state != null && DeliveryState.reason(state) != null;
     }
 
     /** The {@link DeliveryState} of a message, with its mark. */

@@ -328,22 +328,28 @@ public final class SegmentRecovery {
             if (body == null) {
                 damage.found(segment.file.name(), scan.offset(), "invalid message record");
             } else if ((in.get(at + 1) & Records.PERSISTENT) != 0) {
-                message(in.getLong(at + 2), in.getLong(at + 10), scan.offset(), scan.size(), body, in.getInt(at + 26));
+                message(
+                        in.getLong(at + 2),
+                        in.getLong(at + 10),
+                        scan.offset(),
+                        scan.size(),
+                        body,
+                        Records.state(in, at));
             }
         }
 
         @Override
         public void message(long queue, long position, long offset, int size, int bodyBytes, int deliveryCount) {
             SegmentSummary.message(segment.summary, queue, position, offset, size, bodyBytes, deliveryCount);
-            log.index().put(queue, position, segment, offset, size, bodyBytes).returned(position, deliveryCount);
+            log.index().put(queue, position, segment, offset, size, bodyBytes);
+            log.index().of(queue).found(position, deliveryCount);
+            log.index().quarantine().remove(queue, position);
         }
 
         @Override
         public void damaged(DamagedMessage message, long offset, int size, int bodyBytes) {
             SegmentSummary.damaged(segment.summary, message, offset, size, bodyBytes);
-            log.index()
-                    .put(message.queue(), message.position(), segment, offset, size, bodyBytes)
-                    .returned(message.position(), 0);
+            log.index().put(message.queue(), message.position(), segment, offset, size, bodyBytes);
             log.index().quarantine().add(message);
         }
 
@@ -356,7 +362,7 @@ public final class SegmentRecovery {
         @Override
         public void rangeDeleted(long queue, long first, long last) {
             SegmentSummary.rangeDeleted(segment.summary, queue, first, last);
-            log.index().removeRange(queue, first, last, position -> {});
+            log.index().removeRange(queue, first, last);
         }
 
         @Override

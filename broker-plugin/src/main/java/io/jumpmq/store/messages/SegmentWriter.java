@@ -15,6 +15,10 @@ final class SegmentWriter {
     private static final int MAX_RESERVE = 1 << 20;
 
     private static final int RESERVED_SHARE = 16;
+
+    /** Ranges must be written before their segments go, or a crash could keep a part of one. So they have a reserve of their own. */
+    private static final int RANGE_SHARE = 4;
+
     private static final int BUFFER = 1 << 20;
 
     private final Supply supply;
@@ -80,7 +84,16 @@ final class SegmentWriter {
 
     /** Whether a record that is no message can be written now. Such a one must not have the disk looked for room. */
     boolean hasRoomForNote(int size) {
-        return fits(size) || stopped || supply.isReady(fileBytes(size));
+        return fits(size + reserved / RANGE_SHARE) || hasNextFile(size);
+    }
+
+    /** As {@link #hasRoomForNote}, for the deletion of a range, which may use the last of the reserve. */
+    boolean hasRoomForRange(int size) {
+        return fits(size) || hasNextFile(size);
+    }
+
+    private boolean hasNextFile(int size) {
+        return stopped || supply.isReady(fileBytes(size));
     }
 
     /** Whether the segment has room for so much. */

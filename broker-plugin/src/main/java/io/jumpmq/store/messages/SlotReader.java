@@ -104,7 +104,10 @@ public final class SlotReader {
                     Records.message(in, format),
                     in.getLong(18),
                     DeliveryState.count(slot.fate()),
-                    DeliveryState.reason(slot.fate())));
+                    DeliveryState.reason(slot.fate()),
+                    (in.get(1) & Records.PERSISTENT) != 0,
+                    DeliveryState.isAnnotated(slot.fate()),
+                    Records.stamp(in, 0)));
         }
         if (window.capacity() > WINDOW) {
             window = ByteBuffer.allocateDirect(WINDOW);

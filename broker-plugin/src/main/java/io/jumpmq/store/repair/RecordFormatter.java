@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ChangeCodec;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.Stamp;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.DeliveryState;
@@ -61,7 +62,8 @@ public final class RecordFormatter {
                 yield body == null
                         ? ""
                         : queue.apply(in.getLong(at + 2)) + " position " + in.getLong(at + 10) + " body " + body
-                                + (Records.format(in, at) == 0 ? "" : " format " + Records.format(in, at));
+                                + (Records.format(in, at) == 0 ? "" : " format " + Records.format(in, at))
+                                + marks(in, at);
             }
             case Records.DELETED ->
                 queue.apply(in.getLong(at + 1)) + ", " + in.getInt(at + 9) + " messages"
@@ -99,6 +101,14 @@ public final class RecordFormatter {
             case Records.GIVEN_UP -> "entries from index " + in.getLong(at + 1) + " on";
             default -> "";
         };
+    }
+
+    private static String marks(ByteBuffer in, int at) {
+        Stamp stamp = Records.stamp(in, at);
+        return (DeliveryState.isAnnotated(Records.state(in, at)) ? " annotated" : "")
+                + (stamp == null
+                        ? ""
+                        : " publish " + stamp.number() + " of origin " + Long.toHexString(stamp.origin()));
     }
 
     private static String told(int fate) {

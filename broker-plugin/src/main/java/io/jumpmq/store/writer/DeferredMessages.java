@@ -1,95 +1,120 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.store.messages.DeliveryState;
-import java.util.LinkedHashMap;
-import java.util.List;
+import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Messages that wait for room on the disk, in their order. For the writing thread. */
+/** Messages that wait for room on the disk, and actions that wait for them, in their order. For the writing thread. */
 final class DeferredMessages {
-    private final Map<Place, Deferred> waiting = new LinkedHashMap<>();
+    private final ArrayDeque<Step> steps = new ArrayDeque<>();
 
-    private record Place(QueueLog log, long position) {}
+    /** The messages that are still wanted, by position. */
+    private final Map<QueueLog, NavigableMap<Long, Deferred>> wanted = new HashMap<>();
 
-    /**
-     * A message that waits for room.
-     *
-     * @param message null: it has left its queue; its publisher gets the confirm when those before it are durable
-     * @param footprint its message's when it came, in bytes: by now it may say more
-     * @param fate see {@link DeliveryState}
-     */
-    record Deferred(
-            QueueLog log,
-            long position,
-            @Nullable Message message,
-            long expiresAtMillis,
-            int footprint,
-            boolean persistent,
-            int fate) {
-        Stored stored() {
-            return new Stored(
-                    position,
-                    Objects.requireNonNull(message),
-                    expiresAtMillis,
-                    DeliveryState.count(fate),
-                    DeliveryState.reason(fate));
-        }
+    sealed interface Step {}
 
-        private Deferred with(@Nullable Message newMessage, int newFate) {
-            return new Deferred(log, position, newMessage, expiresAtMillis, footprint, persistent, newFate);
+    /** An action to be run once all before it is flushed. */
+    record Barrier(Runnable action) implements Step {}
+
+    /** A message that waits for room. */
+    static final class Deferred implements Step {
+        final QueueLog log;
+        final long position;
+
+        /** The size that it added to the unflushed bytes. */
+        final int footprint;
+
+        /** Null: it has left its queue; its publisher gets the confirm when those before it are durable. */
+        @Nullable Stored message;
+
+        boolean isConfirmed;
+
+        private Deferred(QueueLog log, Stored message, boolean isConfirmed) {
+            this.log = log;
+            this.position = message.position();
+            this.footprint = message.message().footprint();
+            this.message = message;
+            this.isConfirmed = isConfirmed;
         }
     }
 
     boolean isEmpty() {
-        return waiting.isEmpty();
+        return steps.isEmpty();
     }
 
-    /** Returns the message's footprint. */
-    int add(QueueLog log, long position, Message message, long expiresAtMillis, boolean persistent) {
-        int footprint = message.footprint();
-        put(new Deferred(log, position, message, expiresAtMillis, footprint, persistent, 0));
-        return footprint;
+    void add(Barrier barrier) {
+        steps.add(barrier);
     }
 
-    private void put(Deferred deferred) {
-        waiting.put(new Place(deferred.log, deferred.position), deferred);
+    /**
+     * Adds a message, or replaces the one that waits for the same position.
+     *
+     * @param isConfirmed whether its queue waits for it to be durable
+     * @return the bytes that it adds to those that wait
+     */
+    int add(QueueLog log, Stored message, boolean isConfirmed) {
+        Deferred before = find(log, message.position());
+        if (before != null) {
+            before.message = message;
+            before.isConfirmed |= isConfirmed;
+            return 0;
+        }
+        Deferred deferred = new Deferred(log, message, isConfirmed);
+        steps.add(deferred);
+        wanted.computeIfAbsent(log, unused -> new TreeMap<>()).put(deferred.position, deferred);
+        return deferred.footprint;
+    }
+
+    private @Nullable Deferred find(QueueLog log, long position) {
+        NavigableMap<Long, Deferred> ofLog = wanted.get(log);
+        return ofLog == null ? null : ofLog.get(position);
+    }
+
+    boolean contains(QueueLog log, long position) {
+        return find(log, position) != null;
     }
 
     /** The first; there must be one. */
-    Deferred first() {
-        return waiting.values().iterator().next();
+    Step first() {
+        return steps.element();
     }
 
-    void remove(Deferred deferred) {
-        waiting.remove(new Place(deferred.log, deferred.position));
+    void removeFirst() {
+        if (steps.remove() instanceof Deferred done && done.message != null) {
+            cancel(done.log, done.position, done.position);
+        }
     }
 
-    /** What of a queue waits, by position. */
-    NavigableMap<Long, Deferred> of(QueueLog log, long from) {
-        NavigableMap<Long, Deferred> found = new TreeMap<>();
-        waiting.forEach((place, deferred) -> {
-            if (place.log == log && place.position >= from && deferred.message != null) {
-                found.put(place.position, deferred);
-            }
-        });
+    /** A copy of what waits of a queue, by position. */
+    NavigableMap<Long, Stored> of(QueueLog log, long from) {
+        NavigableMap<Long, Stored> found = new TreeMap<>();
+        NavigableMap<Long, Deferred> ofLog = wanted.get(log);
+        if (ofLog != null) {
+            ofLog.tailMap(from).forEach((position, deferred) -> found.put(position, deferred.message));
+        }
         return found;
     }
 
     /** A message came back to its queue, or died. */
-    void returned(QueueLog log, long position, int fate) {
-        waiting.computeIfPresent(new Place(log, position), (place, deferred) -> deferred.with(deferred.message, fate));
-    }
-
-    /** Replaces a waiting message by its copy with a new header. */
-    void annotated(QueueLog log, long position, Message message) {
-        waiting.computeIfPresent(new Place(log, position), (place, deferred) -> deferred.with(message, deferred.fate));
+    void returned(QueueLog log, long position, int state) {
+        Deferred deferred = find(log, position);
+        if (deferred != null && deferred.message != null) {
+            Stored old = deferred.message;
+            deferred.message = new Stored(
+                    position,
+                    old.message(),
+                    old.expiresAtMillis(),
+                    DeliveryState.count(state),
+                    DeliveryState.reason(state),
+                    old.persistent(),
+                    old.annotated(),
+                    old.stamp());
+        }
     }
 
     /**
@@ -98,38 +123,26 @@ final class DeferredMessages {
      * @return the footprint of those that are no longer on their way to the disk
      */
     long cancel(QueueLog log, long first, long last) {
-        if (waiting.isEmpty()) {
+        NavigableMap<Long, Deferred> ofLog = wanted.isEmpty() ? null : wanted.get(log);
+        if (ofLog == null || first > last) {
             return 0;
         }
-        return first == last
-                ? cancel(new Place(log, first))
-                : cancel(place -> place.log == log && place.position >= first && place.position <= last);
-    }
-
-    /** As {@link #cancel}, for a queue that is deleted: nobody is told of them, either. */
-    long cancelAll(QueueLog log) {
-        long bytes = cancel(place -> place.log == log);
-        waiting.keySet().removeIf(place -> place.log == log);
+        long bytes = 0;
+        Map<Long, Deferred> unwanted = ofLog.subMap(first, true, last, true);
+        for (Deferred deferred : unwanted.values()) {
+            deferred.message = null;
+            bytes += deferred.footprint;
+        }
+        unwanted.clear();
+        if (ofLog.isEmpty()) {
+            wanted.remove(log);
+        }
         return bytes;
     }
 
-    private long cancel(Predicate<Place> unwanted) {
-        return List.copyOf(waiting.keySet()).stream()
-                .filter(unwanted)
-                .mapToLong(this::cancel)
-                .sum();
-    }
-
-    private long cancel(Place place) {
-        Deferred deferred = waiting.get(place);
-        if (deferred == null || deferred.message == null) {
-            return 0;
-        }
-        if (deferred.persistent) {
-            put(new Deferred(place.log, place.position, null, 0, 0, true, 0)); // Its publisher waits.
-        } else {
-            waiting.remove(place);
-        }
-        return deferred.footprint;
+    /** As {@link #cancel}, for a queue that is deleted and confirms nothing more. */
+    long cancelAll(QueueLog log) {
+        steps.removeIf(step -> step instanceof Deferred deferred && deferred.log == log);
+        return cancel(log, 0, Long.MAX_VALUE);
     }
 }

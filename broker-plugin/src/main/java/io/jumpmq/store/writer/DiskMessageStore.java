@@ -11,8 +11,8 @@ import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.metrics.DiskCounters;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.metrics.StoreFigures;
+import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.messages.MessageSegments;
-import io.jumpmq.store.messages.MessageSegments.Slot;
 import io.jumpmq.store.messages.SlotReader;
 import java.time.Duration;
 import java.util.HashMap;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The messages of a node on disk. Loops hand over their operations in batches, and four threads work on them: {@link
  * StoreWriter} owns the segments and writes; under load {@link StoreFlusher} flushes all that was written with one call
- * and then notifies the queues; a reader runs {@link MessageLoader}; and {@link SegmentFiles} prepares the next file. They
+ * and then notifies the queues; a reader runs the tasks of {@link LogReader}; and {@link SegmentFiles} prepares the next file. They
  * wait for each other only when the disk is full.
  */
 public final class DiskMessageStore implements MessageStore {
@@ -46,7 +46,8 @@ public final class DiskMessageStore implements MessageStore {
     private final WriterContext context;
     private final MessageSegments segments;
     private final long maxUnflushedBytes;
-    private final SlotReader reader;
+    private final LogReader reader;
+    private final LostDataMark lostData;
     private final DiskCounters diskCounters;
     private final StoreCounters counters = new StoreCounters();
     private final OpenQueues queues = new OpenQueues();
@@ -57,22 +58,29 @@ public final class DiskMessageStore implements MessageStore {
     final StoreFlusher flusher;
     final StoreWriter writer;
 
-    public DiskMessageStore(WriterContext context, Options options, SlotReader reader, DiskCounters diskCounters) {
+    public DiskMessageStore(
+            WriterContext context,
+            Options options,
+            SlotReader slots,
+            LostDataMark lostData,
+            DiskCounters diskCounters) {
         this.context = context;
         this.segments = context.segments();
         this.maxUnflushedBytes = options.maxUnflushedBytes;
-        this.reader = reader;
+        this.lostData = lostData;
         this.diskCounters = diskCounters;
-        this.maintenance = new StoreMaintenance(context, queues, options.diskFreeLimitBytes);
-        this.flusher = new StoreFlusher(context, options.flushEvery, queues, unflushedBytes, stopped::countDown);
         DeferredMessages deferred = new DeferredMessages();
-        MessageLoader loader = new MessageLoader(reader, options.stopsAtDamage, counters, this::quarantine);
-        Supplier<WriteRound> rounds = () -> new WriteRound(segments, deferred, queues, loader, counters);
+        this.reader = new LogReader(segments, deferred, slots, options.stopsAtDamage, counters, this::ask);
+        ReplicaScan scan = new ReplicaScan(
+                queues, reader, context.reading(), context.nanoTime().getAsLong());
+        this.maintenance = new StoreMaintenance(context, queues, scan, options.diskFreeLimitBytes);
+        this.flusher = new StoreFlusher(context, options.flushEvery, queues, unflushedBytes, stopped::countDown);
+        Supplier<WriteRound> rounds = () -> new WriteRound(segments, deferred, queues, counters);
         this.writer = new StoreWriter(context, rounds, deferred, flusher, maintenance);
     }
 
-    private void quarantine(QueueLog log, List<Slot> slots) {
-        writer.quarantine(log, slots);
+    private void ask(WriteRound.Request request) {
+        writer.ask(request);
     }
 
     /** Logs the messages that were quarantined before this start. */
@@ -98,29 +106,38 @@ public final class DiskMessageStore implements MessageStore {
 
     /** Runs an action once all that the catalog's journal holds now is flushed. */
     public void whenFlushed(Runnable action) {
-        writer.whenFlushed(action);
+        ask(round -> round.catalogWritten(action));
     }
 
     @Override
     public ReplicaLog open(long queue, Loop home, LogListener listener) {
-        queues.open(queue, listener);
-        return new QueueLog(
-                queue, listener, batchers.computeIfAbsent(home, loop -> new WriteBatcher(loop, this::handOver)));
+        QueueLog log = new QueueLog(queue, listener, batcher(home), reader);
+        queues.open(log);
+        return log;
+    }
+
+    private WriteBatcher batcher(Loop home) {
+        return batchers.computeIfAbsent(home, loop -> new WriteBatcher(loop, this::handOver));
     }
 
     @Override
     public void whenFlushed(Loop loop, Runnable action) {
-        throw new UnsupportedOperationException("store format 2 holds no replicas");
+        batcher(loop).whenFlushed(action);
+    }
+
+    @Override
+    public void whenCatalogFlushed(Runnable action) {
+        ask(round -> round.afterFlush(action));
     }
 
     @Override
     public boolean mayHaveLostData() {
-        return false;
+        return lostData.isSet();
     }
 
     @Override
     public void clearLostData() {
-        throw new UnsupportedOperationException("store format 2 holds no replicas");
+        context.files().runInOrder(lostData::clear);
     }
 
     private void handOver(WriteBatch batch) {
@@ -133,7 +150,7 @@ public final class DiskMessageStore implements MessageStore {
         if (writer.isAlive()) {
             return Recovered.NOTHING;
         }
-        segments.index().readPriorities(queue, settings, reader);
+        segments.index().readPriorities(queue, settings, reader.reader());
         return segments.index().recovered(queue);
     }
 

@@ -1,6 +1,5 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -8,10 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** The queues that have a log here, and those that had one until their deletion is flushed; by their ids. */
 final class OpenQueues {
-    private final Map<Long, LogListener> listeners = new ConcurrentHashMap<>();
+    private final Map<Long, QueueLog> logs = new ConcurrentHashMap<>();
 
     /** Deleted queues whose deletion is not flushed yet. */
     private final Set<Long> deleted = ConcurrentHashMap.newKeySet();
@@ -20,28 +20,38 @@ final class OpenQueues {
     private List<Long> deletedLately = new ArrayList<>();
 
     /** A queue is there. Any thread. */
-    void open(long queue, LogListener listener) {
-        listeners.put(queue, listener);
+    void open(QueueLog log) {
+        logs.put(log.queue, log);
+    }
+
+    /** Any thread. */
+    @Nullable QueueLog log(long queue) {
+        return logs.get(queue);
+    }
+
+    /** For the writing thread. */
+    List<QueueLog> replicas() {
+        return logs.values().stream().filter(log -> log.isReplica).toList();
     }
 
     /** Any thread. */
     Set<Long> ids() {
-        Set<Long> ids = new HashSet<>(listeners.keySet());
+        Set<Long> ids = new HashSet<>(logs.keySet());
         ids.addAll(deleted);
         return ids;
     }
 
     /** A message, for operators. Any thread. */
     String describe(DamagedMessage message) {
-        LogListener queue = listeners.get(message.queue());
-        return "message " + message.position() + " of " + (queue == null ? "queue " + message.queue() : queue)
+        QueueLog log = logs.get(message.queue());
+        return "message " + message.position() + " of " + (log == null ? "queue " + message.queue() : log.listener)
                 + ", messages/" + message.file() + " at offset " + message.offset();
     }
 
     /** The deletion of a queue is about to be written. */
     void delete(long queue) {
         deleted.add(queue);
-        listeners.remove(queue);
+        logs.remove(queue);
         deletedLately.add(queue);
     }
 

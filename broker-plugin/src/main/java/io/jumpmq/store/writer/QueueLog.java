@@ -5,6 +5,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.DeathReason;
 import io.jumpmq.broker.queue.Inventory;
 import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.queue.LogListener.Loaded;
 import io.jumpmq.broker.queue.LogListener.Recovered;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Priorities;
@@ -19,14 +20,19 @@ final class QueueLog implements ReplicaLog {
     final long queue;
     final LogListener listener;
     private final WriteBatcher outbox;
+    private final LogReader reader;
 
     /** Up to which position this queue is durable when what is being written is; -1: no change. For the writing thread. */
     long durableTo = -1;
 
-    QueueLog(long queue, LogListener listener, WriteBatcher outbox) {
+    /** Whether it has been compared with another replica, which can heal it. For the writing thread. */
+    boolean isReplica;
+
+    QueueLog(long queue, LogListener listener, WriteBatcher outbox, LogReader reader) {
         this.queue = queue;
         this.listener = listener;
         this.outbox = outbox;
+        this.reader = reader;
     }
 
     /** Its queue's. */
@@ -36,7 +42,7 @@ final class QueueLog implements ReplicaLog {
 
     @Override
     public boolean append(QueueEntry entry, boolean persistent) {
-        outbox.append(this, entry, persistent);
+        outbox.add(WriteBatch.APPEND, this, entry.stored(persistent));
         return false;
     }
 
@@ -52,17 +58,17 @@ final class QueueLog implements ReplicaLog {
 
     @Override
     public void returned(QueueEntry entry) {
-        outbox.add(WriteBatch.RETURNED, this, entry.position(), DeliveryState.of(entry.deliveryCount(), null));
+        setState(entry.position(), entry.deliveryCount(), null);
     }
 
     @Override
     public void annotated(QueueEntry entry, boolean persistent) {
-        outbox.annotated(this, entry, persistent);
+        replace(entry.stored(persistent));
     }
 
     @Override
     public void died(QueueEntry entry, DeathReason reason) {
-        outbox.add(WriteBatch.RETURNED, this, entry.position(), DeliveryState.of(entry.deliveryCount(), reason));
+        setState(entry.position(), entry.deliveryCount(), reason);
     }
 
     @Override
@@ -77,31 +83,44 @@ final class QueueLog implements ReplicaLog {
 
     @Override
     public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
-        outbox.load(this, new WriteBatch.Load(from, priorities, maxMessages, maxBytes, ticket));
+        outbox.add(round -> round.read(reader.load(this, from, priorities, maxMessages, maxBytes, ticket)));
+    }
+
+    @Override
+    public void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
+        outbox.add(round -> round.read(reader.read(this, from, maxMessages, maxBytes, receiver)));
+    }
+
+    @Override
+    public void whenSafe(Runnable action) {
+        outbox.whenFlushed(action);
     }
 
     @Override
     public void put(Stored message) {
-        throw new UnsupportedOperationException("store format 2 holds no replicas");
+        outbox.add(WriteBatch.PUT, this, message);
     }
 
     @Override
     public void replace(Stored message) {
-        throw new UnsupportedOperationException("store format 2 holds no replicas");
+        outbox.add(WriteBatch.REPLACE, this, message);
     }
 
     @Override
     public void setState(long position, int deliveryCount, @Nullable DeathReason death) {
-        throw new UnsupportedOperationException("store format 2 holds no replicas");
+        outbox.add(WriteBatch.RETURNED, this, position, DeliveryState.of(deliveryCount, death));
     }
 
     @Override
     public void inventory(Receiver<Inventory> receiver) {
-        throw new UnsupportedOperationException("store format 2 holds no replicas");
+        outbox.add(round -> {
+            isReplica = true;
+            round.read(reader.inventory(this, receiver));
+        });
     }
 
     @Override
     public void recover(QueueSettings settings, Receiver<Recovered> receiver) {
-        throw new UnsupportedOperationException("store format 2 holds no replicas");
+        outbox.add(round -> round.read(reader.recover(this, settings, 0, receiver)));
     }
 }

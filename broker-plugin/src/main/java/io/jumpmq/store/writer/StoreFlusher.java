@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,7 +32,11 @@ final class StoreFlusher {
     private final AtomicInteger toFlush = new AtomicInteger();
 
     private final Thread thread = StoreThread.of(this::run, "flush");
-    private final CountDownLatch stopping = new CountDownLatch(1);
+
+    /** A permit ends the pause between two flushes. */
+    private final Semaphore hurry = new Semaphore(0);
+
+    private volatile boolean isStopping;
 
     /**
      * Does not run yet.
@@ -55,7 +59,8 @@ final class StoreFlusher {
 
     /** Waits no more between flushes. Any thread. */
     void stop() {
-        stopping.countDown();
+        isStopping = true;
+        hurry.release();
     }
 
     /** Whether a pause of the writing thread brings more into one flush. */
@@ -73,6 +78,9 @@ final class StoreFlusher {
             context.guard().check();
             tell(round);
             written.add(round);
+            if (!round.flushed().isEmpty()) {
+                hurry.release();
+            }
         } else if (round.bytes() < LITTLE_BYTES && !round.last() && toFlush.get() == 0 && idle) {
             finish(List.of(round)); // Nothing to do meanwhile: a second thread would only cost its waking.
         } else {
@@ -86,8 +94,8 @@ final class StoreFlusher {
         try {
             while (more && !context.failure().isThere()) {
                 more = flushRound(written.take());
-                if (!every.isZero()) {
-                    stopping.await(every.toNanos(), TimeUnit.NANOSECONDS);
+                if (!every.isZero() && !isStopping && hurry.tryAcquire(every.toNanos(), TimeUnit.NANOSECONDS)) {
+                    hurry.drainPermits();
                 }
             }
             if (!context.failure().isThere()) {
@@ -116,6 +124,8 @@ final class StoreFlusher {
             toFlush.addAndGet(-batch.size());
         } else {
             flush(batch);
+            context.guard().check();
+            batch.forEach(round -> round.flushed().forEach(Runnable::run));
         }
         return batch.stream().noneMatch(WriteResult::last);
     }
@@ -123,18 +133,23 @@ final class StoreFlusher {
     private void finish(List<WriteResult> batch) throws IOException {
         flush(batch);
         context.guard().check(); // What was flushed into a directory that is gone is not durable.
-        batch.forEach(this::tell);
+        for (WriteResult round : batch) {
+            tell(round);
+            round.flushed().forEach(Runnable::run);
+        }
     }
 
     /** The catalog first: no message is durable whose queue is not. Each segment was flushed when the next began. */
     private void flush(List<WriteResult> batch) throws IOException {
         boolean catalog = false;
+        boolean isAwaited = false;
         Commit last = null;
         for (WriteResult round : batch) {
             catalog |= round.journal();
+            isAwaited |= !round.flushed().isEmpty();
             last = round.commit() == null ? last : round.commit();
         }
-        if (catalog || (last != null && context.journal().isUnflushed())) {
+        if (catalog || ((last != null || isAwaited) && context.journal().isUnflushed())) {
             context.journal().flush();
         }
         if (last != null) {

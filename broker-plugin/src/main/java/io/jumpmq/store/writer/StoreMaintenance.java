@@ -19,14 +19,16 @@ final class StoreMaintenance {
 
     private final WriterContext context;
     private final OpenQueues queues;
+    private final ReplicaScan scan;
 
     private volatile long diskLimitBytes;
     private volatile boolean catalogIsFull;
     private long checkedNanos;
 
-    StoreMaintenance(WriterContext context, OpenQueues queues, long diskLimitBytes) {
+    StoreMaintenance(WriterContext context, OpenQueues queues, ReplicaScan scan, long diskLimitBytes) {
         this.context = context;
         this.queues = queues;
+        this.scan = scan;
         this.diskLimitBytes = diskLimitBytes;
     }
 
@@ -49,6 +51,8 @@ final class StoreMaintenance {
     void run() throws IOException {
         MessageSegments segments = context.segments();
         SegmentFiles files = context.files();
+        long now = context.nanoTime().getAsLong();
+        scan.run(now); // Before compaction, whose copies are not written yet.
         Segment sealed = segments.segments().nextSealed();
         while (sealed != null) {
             Segment segment = sealed;
@@ -61,7 +65,7 @@ final class StoreMaintenance {
             context.reading().execute(() -> files.runInOrder(() -> segments.discard(useless)));
         }
         tellOfDamage();
-        check();
+        check(now);
         files.check(CHECK_MILLIS);
     }
 
@@ -71,12 +75,15 @@ final class StoreMaintenance {
                     "Quarantined an unreadable message: {}. Its bytes are kept until the queue is purged or deleted."
                             + " Check the disk; 'jumpmq store check' shows details",
                     queues.describe(message));
+            QueueLog log = queues.log(message.queue());
+            if (log != null) {
+                log.loop().submit(log.listener::damaged, message.position());
+            }
         }
     }
 
     /** Looks now and then whether the files are there, and for room for the catalog. */
-    private void check() {
-        long now = context.nanoTime().getAsLong();
+    private void check(long now) {
         boolean due = now - checkedNanos > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS);
         if (due) {
             checkedNanos = now;

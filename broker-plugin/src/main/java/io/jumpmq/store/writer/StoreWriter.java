@@ -3,9 +3,7 @@ package io.jumpmq.store.writer;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegments.Commit;
-import io.jumpmq.store.messages.MessageSegments.Slot;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -62,12 +60,6 @@ final class StoreWriter {
         LONG
     }
 
-    /** Something to be run when what the catalog's journal has by then is flushed. */
-    private record CatalogWritten(Runnable flushed) {}
-
-    /** Messages that could not be read. */
-    private record Unread(QueueLog log, List<Slot> slots) {}
-
     private record Stop(Map<Long, Long> seen) {}
 
     /** What it does after a round. */
@@ -111,14 +103,9 @@ final class StoreWriter {
         post(work, work.isAwaited);
     }
 
-    /** Has something run when what the catalog's journal has by now is flushed. */
-    void whenFlushed(Runnable action) {
-        post(new CatalogWritten(action), true);
-    }
-
-    /** Messages could not be read: they are set aside. */
-    void quarantine(QueueLog log, List<Slot> slots) {
-        post(new Unread(log, slots), true);
+    /** Has a request run in the next round. */
+    void ask(WriteRound.Request request) {
+        post(request, true);
     }
 
     /** Writes what was handed over, and ends. */
@@ -227,12 +214,8 @@ final class StoreWriter {
         while (next != null) {
             if (next instanceof WriteBatch work) {
                 round.take(work);
-            } else if (next instanceof CatalogWritten catalog) {
-                round.catalogWritten(catalog.flushed);
-            } else if (next instanceof Unread unread) {
-                for (Slot slot : unread.slots) {
-                    context.segments().quarantine(unread.log.queue, slot.position());
-                }
+            } else if (next instanceof WriteRound.Request request) {
+                request.run(round);
             } else if (next instanceof Stop stop) {
                 return stop;
             }

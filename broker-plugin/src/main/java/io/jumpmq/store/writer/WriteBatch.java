@@ -1,30 +1,23 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.Priorities;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** A batch of what one loop wants of the log, in order. Handed to the writer thread as a whole, so it holds only immutable values. */
 final class WriteBatch {
     static final byte APPEND = 1;
-    static final byte APPEND_PERSISTENT = 2;
-    static final byte DELETE = 3;
-    static final byte DELETE_RANGE = 4;
-    static final byte DELETE_QUEUE = 5;
-    static final byte RETURNED = 6;
-    static final byte LOAD = 7;
-    static final byte ANNOTATED = 8;
-    static final byte ANNOTATED_PERSISTENT = 9;
-
-    /** Messages to be read back. */
-    record Load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {}
-
-    /** A stored message with a new header. */
-    record Annotated(Message message, long expiresAtMillis) {}
+    static final byte PUT = 2;
+    static final byte REPLACE = 3;
+    static final byte DELETE = 4;
+    static final byte DELETE_RANGE = 5;
+    static final byte DELETE_QUEUE = 6;
+    static final byte RETURNED = 7;
+    static final byte REQUEST = 8;
 
     byte[] kinds;
-    QueueLog[] logs;
+
+    @Nullable QueueLog[] logs;
 
     @Nullable Object[] things;
 
@@ -47,7 +40,7 @@ final class WriteBatch {
         second = new long[capacity];
     }
 
-    void add(byte kind, QueueLog log, @Nullable Object thing, long one, long two) {
+    void add(byte kind, @Nullable QueueLog log, @Nullable Object thing, long one, long two) {
         if (size == kinds.length) {
             int grown = size * 2;
             kinds = Arrays.copyOf(kinds, grown);
@@ -63,10 +56,8 @@ final class WriteBatch {
         second[size] = two;
         size++;
         isAwaited |= thing != null;
-        if (thing instanceof Message message) {
-            bytes += message.footprint();
-        } else if (thing instanceof Annotated annotated) {
-            bytes += annotated.message.footprint();
+        if (thing instanceof Stored stored) {
+            bytes += stored.message().footprint();
         }
     }
 }

@@ -1,8 +1,7 @@
 package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.QueueEntry;
-import io.jumpmq.store.messages.DeliveryState;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,23 +24,21 @@ final class WriteBatcher {
         return loop;
     }
 
-    void append(QueueLog log, QueueEntry entry, boolean persistent) {
-        byte kind = persistent ? WriteBatch.APPEND_PERSISTENT : WriteBatch.APPEND;
-        open().add(kind, log, entry.message(), entry.position(), entry.expiresAtMillis());
-    }
-
-    void annotated(QueueLog log, QueueEntry entry, boolean persistent) {
-        byte kind = persistent ? WriteBatch.ANNOTATED_PERSISTENT : WriteBatch.ANNOTATED;
-        WriteBatch.Annotated annotated = new WriteBatch.Annotated(entry.message(), entry.expiresAtMillis());
-        open().add(kind, log, annotated, entry.position(), DeliveryState.of(entry.deliveryCount(), null));
+    void add(byte kind, QueueLog log, Stored message) {
+        open().add(kind, log, message, 0, 0);
     }
 
     void add(byte kind, QueueLog log, long one, long two) {
         open().add(kind, log, null, one, two);
     }
 
-    void load(QueueLog log, WriteBatch.Load load) {
-        open().add(WriteBatch.LOAD, log, load, 0, 0);
+    void add(WriteRound.Request request) {
+        open().add(WriteBatch.REQUEST, null, request, 0, 0);
+    }
+
+    /** Runs an action on the loop once all that the loop has asked for so far is flushed. */
+    void whenFlushed(Runnable action) {
+        add(round -> round.whenFlushed(() -> loop.submit(Runnable::run, action)));
     }
 
     private WriteBatch open() {

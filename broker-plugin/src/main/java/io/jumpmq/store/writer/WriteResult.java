@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param journal whether the catalog's journal was written to
  * @param logs the queues that persistent messages are from
  * @param durableTo up to where each of them is durable with this
- * @param recorded run when this is flushed
+ * @param recorded run when this counts as durable
+ * @param flushed run only after a flush, also where confirms do not wait for one
  * @param deleted queues
  * @param bytes about how much memory it keeps from being freed
  * @param last whether the store stops with it
@@ -25,6 +26,7 @@ record WriteResult(
         List<QueueLog> logs,
         long[] durableTo,
         List<Runnable> recorded,
+        List<Runnable> flushed,
         List<Long> deleted,
         long bytes,
         boolean last) {

@@ -1,17 +1,14 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.LogListener.Loaded;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegments.Commit;
-import io.jumpmq.store.messages.MessageSegments.Slot;
+import io.jumpmq.store.writer.DeferredMessages.Barrier;
 import io.jumpmq.store.writer.DeferredMessages.Deferred;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -20,27 +17,27 @@ final class WriteRound {
     private final MessageSegments segments;
     private final DeferredMessages deferred;
     private final OpenQueues queues;
-    private final MessageLoader loader;
     private final StoreCounters counters;
 
     private final List<QueueLog> logs = new ArrayList<>();
     private final List<Runnable> recorded = new ArrayList<>();
+    private final List<Runnable> flushed = new ArrayList<>();
     private final List<Runnable> loads = new ArrayList<>();
     private boolean journal;
     private boolean last;
     private long bytes;
     private int awaited;
 
-    WriteRound(
-            MessageSegments segments,
-            DeferredMessages deferred,
-            OpenQueues queues,
-            MessageLoader loader,
-            StoreCounters counters) {
+    /** Work for the writing thread. */
+    @FunctionalInterface
+    interface Request {
+        void run(WriteRound round) throws IOException;
+    }
+
+    WriteRound(MessageSegments segments, DeferredMessages deferred, OpenQueues queues, StoreCounters counters) {
         this.segments = segments;
         this.deferred = deferred;
         this.queues = queues;
-        this.loader = loader;
         this.counters = counters;
     }
 
@@ -56,7 +53,7 @@ final class WriteRound {
 
     /** Whether somebody is to be told when it is written. */
     boolean hasResult() {
-        return journal || last || bytes > 0 || !logs.isEmpty();
+        return journal || last || bytes > 0 || !logs.isEmpty() || !flushed.isEmpty();
     }
 
     /** Messages to be read once it is written. */
@@ -70,87 +67,120 @@ final class WriteRound {
     }
 
     /** The catalog's journal has been written to. */
-    void catalogWritten(Runnable flushed) {
+    void catalogWritten(Runnable action) {
         journal = true;
-        recorded.add(flushed);
+        recorded.add(action);
+        awaited++;
+    }
+
+    /** Runs an action once this round and the catalog's journal are flushed, which is done at once under any setting. */
+    void afterFlush(Runnable action) {
+        flushed.add(action);
+        awaited++;
+    }
+
+    /** As {@link #afterFlush}, for all that was asked for so far: also what waits for room. */
+    void whenFlushed(Runnable action) throws IOException {
+        if (deferred.isEmpty() && segments.appendNotes()) {
+            afterFlush(action);
+        } else {
+            deferred.add(new Barrier(action));
+        }
+    }
+
+    /** Has the reading thread run a task once this round is written. */
+    void read(Runnable task) {
+        loads.add(task);
         awaited++;
     }
 
     /** Takes up again what waited for room, as long as there is some and the round is smaller than this. */
     void resumeDeferred(long maxBytes) throws IOException {
-        while (!deferred.isEmpty() && bytes < maxBytes) {
-            Deferred first = deferred.first();
-            Message message = first.message();
-            if (message != null) {
-                if (!segments.hasRoom(message)) {
-                    return;
-                }
-                append(
-                        first.log(),
-                        first.position(),
-                        message,
-                        first.expiresAtMillis(),
-                        first.persistent(),
-                        first.fate());
-                bytes += first.footprint();
-            } else {
-                durableTo(first.log(), first.position());
-            }
-            deferred.remove(first);
+        while (!deferred.isEmpty() && bytes < maxBytes && resume(deferred.first())) {
+            deferred.removeFirst();
         }
+    }
+
+    private boolean resume(DeferredMessages.Step step) throws IOException {
+        if (step instanceof Barrier barrier) {
+            if (!segments.appendNotes()) {
+                return false;
+            }
+            afterFlush(barrier.action());
+        } else if (step instanceof Deferred first) {
+            if (first.message != null) {
+                if (!segments.makeRoom(first.log.queue, first.message)) {
+                    return false;
+                }
+                append(first.log, first.message);
+                bytes += first.footprint;
+            }
+            if (first.isConfirmed) {
+                durableTo(first.log, first.position);
+            }
+        }
+        return true;
     }
 
     void take(WriteBatch work) throws IOException {
-        long deferredBytes = 0;
+        bytes += work.bytes;
         for (int i = 0; i < work.size; i++) {
+            Object thing = work.things[i];
             QueueLog log = work.logs[i];
-            switch (work.kinds[i]) {
-                case WriteBatch.APPEND, WriteBatch.APPEND_PERSISTENT -> {
-                    Message message = (Message) Objects.requireNonNull(work.things[i]);
-                    boolean persistent = work.kinds[i] == WriteBatch.APPEND_PERSISTENT;
-                    if (deferred.isEmpty() && segments.hasRoom(message)) {
-                        append(log, work.first[i], message, work.second[i], persistent, 0);
-                    } else {
-                        deferredBytes += deferred.add(log, work.first[i], message, work.second[i], persistent);
-                    }
-                }
-                case WriteBatch.DELETE -> delete(log, work.first[i], work.first[i]);
-                case WriteBatch.DELETE_RANGE -> delete(log, work.first[i], work.second[i]);
-                case WriteBatch.DELETE_QUEUE -> {
-                    bytes += deferred.cancelAll(log);
-                    queues.delete(log.queue);
-                    segments.deleteQueue(log.queue);
-                }
-                case WriteBatch.ANNOTATED, WriteBatch.ANNOTATED_PERSISTENT -> {
-                    WriteBatch.Annotated annotated = (WriteBatch.Annotated) Objects.requireNonNull(work.things[i]);
-                    deferred.annotated(log, work.first[i], annotated.message());
-                    boolean persistent = work.kinds[i] == WriteBatch.ANNOTATED_PERSISTENT;
-                    segments.annotated(
-                            log.queue,
-                            work.first[i],
-                            annotated.message(),
-                            annotated.expiresAtMillis(),
-                            (int) work.second[i],
-                            persistent);
-                }
-                case WriteBatch.RETURNED -> {
-                    segments.returned(log.queue, work.first[i], (int) work.second[i]);
-                    deferred.returned(log, work.first[i], (int) work.second[i]);
-                }
-                default -> load(log, (WriteBatch.Load) Objects.requireNonNull(work.things[i]));
+            if (log == null) {
+                ((Request) Objects.requireNonNull(thing)).run(this);
+            } else if (thing != null) {
+                write(work.kinds[i], log, (Stored) thing);
+            } else {
+                change(work.kinds[i], log, work.first[i], work.second[i]);
             }
         }
-        bytes += work.bytes - deferredBytes;
     }
 
-    private void append(
-            QueueLog log, long position, Message message, long expiresAtMillis, boolean persistent, int fate)
-            throws IOException {
-        segments.append(log.queue, position, message, expiresAtMillis, fate, persistent);
-        counters.appended(persistent, message.body().length);
-        if (persistent) {
-            durableTo(log, position);
+    private void write(byte kind, QueueLog log, Stored message) throws IOException {
+        long position = message.position();
+        if (kind == WriteBatch.REPLACE
+                && !segments.index().contains(log.queue, position)
+                && !deferred.contains(log, position)) {
+            return;
         }
+        boolean isConfirmed = kind == WriteBatch.APPEND && message.persistent();
+        if (deferred.isEmpty() && segments.makeRoom(log.queue, message)) {
+            append(log, message);
+            if (isConfirmed) {
+                durableTo(log, position);
+            }
+        } else {
+            bytes -= deferred.add(log, message, isConfirmed);
+        }
+    }
+
+    /** Deletions overtake deferred messages, because they are what makes room on a full disk. */
+    private void change(byte kind, QueueLog log, long one, long two) {
+        switch (kind) {
+            case WriteBatch.DELETE -> {
+                bytes += deferred.cancel(log, one, one);
+                segments.delete(log.queue, one);
+            }
+            case WriteBatch.DELETE_RANGE -> {
+                bytes += deferred.cancel(log, one, two);
+                segments.deleteRange(log.queue, one, two);
+            }
+            case WriteBatch.DELETE_QUEUE -> {
+                bytes += deferred.cancelAll(log);
+                queues.delete(log.queue);
+                segments.deleteQueue(log.queue);
+            }
+            default -> {
+                segments.returned(log.queue, one, (int) two);
+                deferred.returned(log, one, (int) two);
+            }
+        }
+    }
+
+    private void append(QueueLog log, Stored message) throws IOException {
+        segments.append(log.queue, message);
+        counters.appended(message.persistent(), message.message().body().length);
     }
 
     /** With this round, everything persistent of a queue up to a position is durable. */
@@ -162,43 +192,6 @@ final class WriteRound {
         log.durableTo = position;
     }
 
-    private void delete(QueueLog log, long first, long end) throws IOException {
-        bytes += deferred.cancel(log, first, end);
-        if (first == end) {
-            segments.delete(log.queue, first);
-        } else {
-            segments.deleteRange(log.queue, first, end);
-        }
-    }
-
-    /** Its messages are read after they are written, in this round at the latest; or they wait for that here. */
-    private void load(QueueLog log, WriteBatch.Load load) {
-        awaited++;
-        List<Slot> slots =
-                segments.find(log.queue, load.from(), load.priorities(), load.maxMessages(), load.maxBytes());
-        NavigableMap<Long, Deferred> waiting = deferred.of(log, load.from());
-        waiting.values()
-                .removeIf(one -> !load.priorities()
-                        .contains(one.stored().message().header().priority()));
-        List<Slot> before = waiting.isEmpty()
-                ? slots
-                : slots.stream()
-                        .filter(slot -> slot.position() < waiting.firstKey())
-                        .toList();
-        long end = slots.isEmpty() ? Long.MAX_VALUE : slots.get(0).position();
-        List<Stored> here = waiting.headMap(end).values().stream()
-                .limit(load.maxMessages())
-                .map(Deferred::stored)
-                .toList();
-        loads.add(() -> {
-            if (before.isEmpty()) {
-                log.listener.loaded(new Loaded(load.ticket(), here));
-            } else {
-                log.listener.loaded(loader.load(log, before, load.ticket()));
-            }
-        });
-    }
-
     /** What it has brought, now that it is written. */
     WriteResult done(@Nullable Commit commit) {
         long[] durableTo = new long[logs.size()];
@@ -206,6 +199,6 @@ final class WriteRound {
             durableTo[i] = logs.get(i).durableTo;
             logs.get(i).durableTo = -1;
         }
-        return new WriteResult(commit, journal, logs, durableTo, recorded, queues.takeDeleted(), bytes, last);
+        return new WriteResult(commit, journal, logs, durableTo, recorded, flushed, queues.takeDeleted(), bytes, last);
     }
 }

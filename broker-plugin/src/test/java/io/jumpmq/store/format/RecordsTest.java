@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ChangeCodec;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.session.PingFormat;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.repair.RecordFormatter;
@@ -30,7 +31,7 @@ class RecordsTest {
 
     private static String written(Message message) {
         ByteBuffer out = ByteBuffer.allocate(200);
-        Records.putMessage(out, true, 258, 3, Long.MAX_VALUE, 2, "ex".getBytes(UTF_8), message);
+        Records.putMessage(out, 258, new Stored(3, message, Long.MAX_VALUE, 2, null), 2, "ex".getBytes(UTF_8));
         return HexFormat.of().formatHex(out.array(), 0, out.position());
     }
 

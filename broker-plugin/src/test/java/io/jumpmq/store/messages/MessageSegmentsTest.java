@@ -97,7 +97,7 @@ public class MessageSegmentsTest {
                     String body = queue + "/" + position + "/" + "x".repeat(random.nextInt(3000));
                     // In the ledger first: when the disk fails in the middle, it may be there.
                     messages.put(position, told(body));
-                    log.append(queue, position, message(body), Long.MAX_VALUE, 0, true);
+                    log.append(queue, new Stored(position, message(body), Long.MAX_VALUE, 0, null));
                 }
                 case 4, 5 -> {
                     if (!messages.isEmpty()) {
@@ -181,8 +181,8 @@ public class MessageSegmentsTest {
         MessageSegments log = MessageSegments.open(disk, supply, SEGMENT);
         int count = (int) (3 * SEGMENT / 100);
         for (int position = 0; position < count; position++) {
-            log.append(1, position, message(""), Long.MAX_VALUE, 0, true);
-            log.append(2, position, message(""), Long.MAX_VALUE, 0, true);
+            log.append(1, new Stored(position, message(""), Long.MAX_VALUE, 0, null));
+            log.append(2, new Stored(position, message(""), Long.MAX_VALUE, 0, null));
         }
         Objects.requireNonNull(log.write()).flush();
         full[0] = true;
@@ -376,9 +376,9 @@ public class MessageSegmentsTest {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         // One message stays behind in the oldest segment, thousands come and go.
-        log.append(1, 0, message("stays"), Long.MAX_VALUE, 0, true);
+        log.append(1, new Stored(0, message("stays"), Long.MAX_VALUE, 0, null));
         for (int position = 1; position < 5000; position++) {
-            log.append(1, position, message("x".repeat(500)), Long.MAX_VALUE, 0, true);
+            log.append(1, new Stored(position, message("x".repeat(500)), Long.MAX_VALUE, 0, null));
             log.delete(1, position);
             if (position % 10 == 0) {
                 Commit commit = Objects.requireNonNull(log.write());
@@ -399,9 +399,9 @@ public class MessageSegmentsTest {
     /** One message lies in the oldest segment, and all is flushed. */
     private static MessageSegments withOneLeftBehind(SimulatedDisk disk) throws IOException {
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
-        log.append(1, 0, message("stays"), Long.MAX_VALUE, 0, true);
+        log.append(1, new Stored(0, message("stays"), Long.MAX_VALUE, 0, null));
         for (int position = 1; position < 150; position++) {
-            log.append(1, position, message("x".repeat(500)), Long.MAX_VALUE, 0, true);
+            log.append(1, new Stored(position, message("x".repeat(500)), Long.MAX_VALUE, 0, null));
             log.delete(1, position);
         }
         flushAll(log);
@@ -418,7 +418,7 @@ public class MessageSegmentsTest {
     void aSegmentStaysUntilTheAnnotatedCopyOfItsLastMessageIsFlushed() throws IOException {
         MessageSegments log = withOneLeftBehind(new SimulatedDisk());
 
-        log.annotated(1, 0, message("noted"), Long.MAX_VALUE, 0, true);
+        log.append(1, new Stored(0, message("noted"), Long.MAX_VALUE, 0, null));
 
         assertThat(log.compact()).isNull();
         flushAll(log);
@@ -443,9 +443,9 @@ public class MessageSegmentsTest {
     void nothingFollowsTheNoteOfAStopInOrder() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
-        log.append(1, 0, message("one"), Long.MAX_VALUE, 0, true);
+        log.append(1, new Stored(0, message("one"), Long.MAX_VALUE, 0, null));
         MessageSegments.Commit first = Objects.requireNonNull(log.write());
-        log.append(1, 1, message("two"), Long.MAX_VALUE, 0, true);
+        log.append(1, new Stored(1, message("two"), Long.MAX_VALUE, 0, null));
         MessageSegments.Commit second = Objects.requireNonNull(log.write());
         first.flush();
         log.flushed(first); // Not noted yet.
@@ -464,7 +464,7 @@ public class MessageSegmentsTest {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         for (int position = 0; position < 3; position++) {
-            log.append(1, position, message("m" + position), 1000 + position, 0, true);
+            log.append(1, new Stored(position, message("m" + position), 1000 + position, 0, null));
         }
         log.returned(1, 1, 4);
         log.stop(Map.of(1L, 1L));
@@ -477,7 +477,7 @@ public class MessageSegmentsTest {
         assertThat(stored).extracting(Stored::expiresAtMillis).containsExactly(1000L, 1001L, 1002L);
         assertThat(stored.get(2).message().exchange()).isEqualTo("ex");
         assertThat(stored.get(2).message().routingKeyText()).isEqualTo("key");
-        again.append(1, 3, message("later"), Long.MAX_VALUE, 0, true);
+        again.append(1, new Stored(3, message("later"), Long.MAX_VALUE, 0, null));
         Objects.requireNonNull(again.write()).flush();
         SimulatedDisk killed = disk.kill();
         assertThat(MessageSegments.open(killed, supply(killed), SEGMENT)
@@ -492,8 +492,8 @@ public class MessageSegmentsTest {
     void whatIsNotPersistentIsGoneAfterARestart() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
-        log.append(1, 0, message("persistent"), Long.MAX_VALUE, 0, true);
-        log.append(1, 1, message("paged"), Long.MAX_VALUE, 0, false);
+        log.append(1, new Stored(0, message("persistent"), Long.MAX_VALUE, 0, null));
+        log.append(1, new Stored(1, message("paged"), Long.MAX_VALUE, 0, null, false, false, null));
         Objects.requireNonNull(log.write()).flush();
         assertThat(content(log, 1)).hasSize(2);
         assertThat(content(MessageSegments.open(disk, supply(disk), SEGMENT), 1))
@@ -505,9 +505,9 @@ public class MessageSegmentsTest {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         String large = "y".repeat(3_000_000);
-        log.append(1, 0, message("small"), Long.MAX_VALUE, 0, true);
-        log.append(1, 1, message(large), Long.MAX_VALUE, 0, true);
-        log.append(1, 2, message("small too"), Long.MAX_VALUE, 0, true);
+        log.append(1, new Stored(0, message("small"), Long.MAX_VALUE, 0, null));
+        log.append(1, new Stored(1, message(large), Long.MAX_VALUE, 0, null));
+        log.append(1, new Stored(2, message("small too"), Long.MAX_VALUE, 0, null));
         Objects.requireNonNull(log.write()).flush();
         Map<Long, String> expected = Map.of(0L, "small+0", 1L, "+3000000", 2L, "small too+0");
         assertThat(content(log, 1)).isEqualTo(expected);
@@ -527,7 +527,7 @@ public class MessageSegmentsTest {
         List<String> before = new ArrayList<>(disk.list());
         assertThatThrownBy(() -> MessageSegments.open(disk, supply(disk), SEGMENT))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("has format version 9, but this release reads only versions 1 to 2");
+                .hasMessageContaining("has format version 9, but this release reads only versions 1 to 3");
         assertThat(disk.list()).isEqualTo(before);
     }
 
@@ -536,7 +536,7 @@ public class MessageSegmentsTest {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         for (int position = 0; position < 400; position++) {
-            log.append(1, position, message("x".repeat(1000)), Long.MAX_VALUE, 0, true);
+            log.append(1, new Stored(position, message("x".repeat(1000)), Long.MAX_VALUE, 0, null));
         }
         Objects.requireNonNull(log.write()).flush();
         disk.delete(Segment.name(3));
@@ -565,7 +565,7 @@ public class MessageSegmentsTest {
         };
         MessageSegments log = MessageSegments.open(disk, supply, SEGMENT);
         for (int i = 0; i < 1000; i++) {
-            log.append(1, i, message("m" + i + "x".repeat(1000)), Long.MAX_VALUE, 0, true);
+            log.append(1, new Stored(i, message("m" + i + "x".repeat(1000)), Long.MAX_VALUE, 0, null));
         }
         room[0] = false;
         for (int i = 0; i < 1000; i++) {
@@ -590,7 +590,7 @@ public class MessageSegmentsTest {
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         int count = 20;
         for (int position = 0; position < count; position++) {
-            log.append(1, position, message("m"), Long.MAX_VALUE, 0, true);
+            log.append(1, new Stored(position, message("m"), Long.MAX_VALUE, 0, null));
         }
         Objects.requireNonNull(log.write()).flush();
         log = MessageSegments.open(disk, supply(disk), SEGMENT);

@@ -12,6 +12,7 @@ import io.jumpmq.app.JumpMq;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.DeathReason;
 import io.jumpmq.broker.queue.LogListener.Group;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.session.amqp091.BasicFormat;
@@ -46,7 +47,7 @@ class StoredPriorityTest {
         MessageSegments log = open();
         for (int position = 0; position < 300; position++) {
             Message message = message(position % 100 == 50 ? 200 : position % 100 == 7 ? 3 : 0);
-            log.append(QUEUE, position, message, Long.MAX_VALUE, 0, true);
+            log.append(QUEUE, new Stored(position, message, Long.MAX_VALUE, 0, null));
         }
         log.returned(QUEUE, 150, DeliveryState.of(2, DeathReason.REJECTED));
         log.stop(Map.of());
@@ -81,14 +82,14 @@ class StoredPriorityTest {
     @Test
     void theFirstAppendFixesThePriority() throws IOException {
         MessageSegments log = open();
-        log.append(QUEUE, 0, message(0), Long.MAX_VALUE, 0, true);
-        log.append(QUEUE, 1, message(3), Long.MAX_VALUE, 0, true);
-        log.annotated(QUEUE, 1, message(9), Long.MAX_VALUE, 0, true);
+        log.append(QUEUE, new Stored(0, message(0), Long.MAX_VALUE, 0, null));
+        log.append(QUEUE, new Stored(1, message(3), Long.MAX_VALUE, 0, null));
+        log.append(QUEUE, new Stored(1, message(9), Long.MAX_VALUE, 0, null));
         log.returned(QUEUE, 1, DeliveryState.of(1, null));
         assertThat(find(log, new Priorities(3, 3))).map(Slot::position).containsExactly(1L);
 
         log.delete(QUEUE, 1);
-        log.append(QUEUE, 1, message(0), Long.MAX_VALUE, 0, true);
+        log.append(QUEUE, new Stored(1, message(0), Long.MAX_VALUE, 0, null));
         assertThat(find(log, new Priorities(0, 0))).hasSize(2);
     }
 

@@ -100,7 +100,7 @@ class StoreDamageTest {
                 step(i);
             }
             flush();
-            log.append(1, 10_000, message("nobody was told of this"), Long.MAX_VALUE, 0, true);
+            log.append(1, new Stored(10_000, message("nobody was told of this"), Long.MAX_VALUE, 0, null));
             log.write();
         }
 
@@ -120,7 +120,7 @@ class StoreDamageTest {
             } else {
                 String body = queue + "/" + i + "/" + "x".repeat(random.nextInt(2000));
                 messages.put((long) i, body);
-                log.append(queue, i, message(body), Long.MAX_VALUE, 0, true);
+                log.append(queue, new Stored(i, message(body), Long.MAX_VALUE, 0, null));
             }
             if (random.nextInt(8) == 0) {
                 flush();
@@ -205,7 +205,7 @@ class StoreDamageTest {
                     ? 0
                     : Objects.requireNonNull(log.segments().newest()).number;
             for (int i = 0; i < 2_000 && log.segments().oldest().number <= newest; i++) {
-                log.append(1, 20_000L + i, message("y".repeat(2000)), Long.MAX_VALUE, 0, true);
+                log.append(1, new Stored(20_000L + i, message("y".repeat(2000)), Long.MAX_VALUE, 0, null));
                 log.delete(1, 20_000L + i);
                 Life.flush(log);
                 Segment useless = log.compact();

@@ -1,0 +1,102 @@
+package io.jumpmq.store.messages;
+
+import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.LogListener.Died;
+import io.jumpmq.broker.queue.LogListener.Group;
+import io.jumpmq.broker.queue.LogListener.Recovered;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/** Sums up a queue's messages. It receives each one once, mostly in ascending order. */
+interface Census {
+    /**
+     * Counts a message.
+     *
+     * @param state see {@link DeliveryState}
+     */
+    void add(long position, int bodyBytes, int state, int priority, boolean persistent);
+
+    /** For a queue that starts to run. */
+    final class OfQueue implements Census {
+        private final List<Died> dead = new ArrayList<>();
+        private final Map<Integer, Sums> ready = new TreeMap<>();
+        private long first = Long.MAX_VALUE;
+        private long last = -1;
+
+        private static final class Sums {
+            int count;
+            long bytes;
+            int persistentCount;
+            long persistentBytes;
+        }
+
+        @Override
+        public void add(long position, int bodyBytes, int state, int priority, boolean persistent) {
+            first = Math.min(first, position);
+            last = Math.max(last, position);
+            if (DeliveryState.reason(state) != null) {
+                dead.add(new Died(position, bodyBytes));
+                return;
+            }
+            Sums sums = ready.computeIfAbsent(priority, unused -> new Sums());
+            sums.count++;
+            sums.bytes += bodyBytes;
+            if (persistent) {
+                sums.persistentCount++;
+                sums.persistentBytes += bodyBytes;
+            }
+        }
+
+        Recovered result(long seen) {
+            if (last < 0) {
+                return Recovered.NOTHING;
+            }
+            dead.sort(Comparator.comparingLong(Died::position));
+            List<Group> groups = new ArrayList<>();
+            ready.forEach((priority, sums) -> groups.add(
+                    new Group(priority, sums.count, sums.bytes, sums.persistentCount, sums.persistentBytes)));
+            return new Recovered(first, last, seen, dead, groups);
+        }
+    }
+
+    /** For a comparison with another replica. */
+    final class OfReplica implements Census {
+        private final Set<Long> unreadable;
+        private final Roaring64NavigableMap live = new Roaring64NavigableMap();
+        private final Roaring64NavigableMap annotated = new Roaring64NavigableMap();
+        private final Roaring64NavigableMap damaged = new Roaring64NavigableMap();
+        private final Map<Long, Integer> states = new HashMap<>();
+        private long bytes;
+
+        OfReplica(Set<Long> unreadable) {
+            this.unreadable = unreadable;
+        }
+
+        @Override
+        public void add(long position, int bodyBytes, int state, int priority, boolean persistent) {
+            if (!unreadable.isEmpty() && unreadable.contains(position)) {
+                damaged.addLong(position);
+                return;
+            }
+            live.addLong(position);
+            bytes += bodyBytes;
+            if (DeliveryState.isAnnotated(state)) {
+                annotated.addLong(position);
+            }
+            if (DeliveryState.deliveries(state) != 0) {
+                states.put(position, DeliveryState.deliveries(state));
+            }
+        }
+
+        Inventory result() {
+            live.runOptimize();
+            return new Inventory(live, annotated, damaged, states, bytes);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.jumpmq.store.writer;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.LogListener.Loaded;
+import io.jumpmq.broker.queue.LogListener.Recovered;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.LogListener.Unreadable;
+import io.jumpmq.broker.queue.Priorities;
+import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.metrics.StoreCounters;
+import io.jumpmq.store.messages.MessageSegments;
+import io.jumpmq.store.messages.MessageSegments.Slot;
+import io.jumpmq.store.messages.SlotReader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.function.Consumer;
+
+/**
+ * Answers questions about a log. Each method looks at the index on the writing thread, and returns a task for the reading thread
+ * that reads the messages and answers.
+ *
+ * @param stopsAtDamage whether a queue stops at an unreadable message instead of skipping it
+ * @param writer hands a request to the writing thread
+ */
+record LogReader(
+        MessageSegments segments,
+        DeferredMessages deferred,
+        SlotReader reader,
+        boolean stopsAtDamage,
+        StoreCounters counters,
+        Consumer<WriteRound.Request> writer) {
+    /** The next messages of a queue: on disk, or else deferred. */
+    private record Found(List<Slot> slots, List<Stored> deferred) {}
+
+    Runnable load(QueueLog log, long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
+        Found found = find(log, from, priorities, maxMessages, maxBytes);
+        return () -> {
+            SlotReader.Read read = read(found);
+            quarantine(log, read.damaged());
+            log.listener.loaded(loaded(read, ticket, stopsAtDamage ? firstAlive(read.damaged()) : Long.MAX_VALUE));
+        };
+    }
+
+    Runnable read(QueueLog log, long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
+        Found found = find(log, from, Priorities.ALL, maxMessages, maxBytes);
+        return () -> log.loop().submit(receiver, loaded(read(found), 0, Long.MAX_VALUE));
+    }
+
+    /** Checks that messages can be read, and quarantines those that cannot. */
+    Runnable verify(QueueLog log, List<Slot> slots) {
+        return () -> quarantine(log, reader.read(slots).damaged());
+    }
+
+    Runnable inventory(QueueLog log, Receiver<Inventory> receiver) {
+        Inventory inventory = segments.index().inventory(log.queue, deferred.of(log, 0));
+        return () -> log.loop().submit(receiver, inventory);
+    }
+
+    /** Reads unknown priorities from a position on, a part at a time so that other queues go on, and then answers. */
+    Runnable recover(QueueLog log, QueueSettings settings, long from, Receiver<Recovered> receiver) {
+        List<Slot> unknown = segments.index().withoutPriority(log.queue, settings, from);
+        if (unknown.isEmpty()) {
+            Recovered recovered = segments.index().recovered(log.queue, deferred.of(log, 0));
+            return () -> log.loop().submit(receiver, recovered);
+        }
+        long next = unknown.get(unknown.size() - 1).position() + 1;
+        return () -> {
+            List<Stored> messages = reader.read(unknown).messages();
+            writer.accept(round -> {
+                segments.index().prioritize(log.queue, messages);
+                round.read(recover(log, settings, next, receiver));
+            });
+        };
+    }
+
+    private Found find(QueueLog log, long from, Priorities priorities, int maxMessages, int maxBytes) {
+        List<Slot> slots = segments.find(log.queue, from, priorities, maxMessages, maxBytes);
+        NavigableMap<Long, Stored> waiting = deferred.of(log, from);
+        waiting.values()
+                .removeIf(one -> !priorities.contains(one.message().header().priority()));
+        if (waiting.isEmpty()) {
+            return new Found(slots, List.of());
+        }
+        long firstSlot = slots.isEmpty() ? Long.MAX_VALUE : slots.get(0).position();
+        if (firstSlot < waiting.firstKey()) {
+            return new Found(
+                    slots.stream()
+                            .filter(slot -> slot.position() < waiting.firstKey())
+                            .toList(),
+                    List.of());
+        }
+        List<Stored> some = new ArrayList<>();
+        long bytes = 0;
+        for (Stored one : waiting.headMap(firstSlot, true).values()) {
+            bytes += one.message().footprint();
+            if (!some.isEmpty() && (some.size() >= maxMessages || bytes > maxBytes)) {
+                break;
+            }
+            some.add(one);
+        }
+        return new Found(List.of(), some);
+    }
+
+    private SlotReader.Read read(Found found) {
+        if (found.slots.isEmpty()) {
+            return new SlotReader.Read(found.deferred, List.of());
+        }
+        SlotReader.Read read = reader.read(found.slots);
+        counters.read(read.messages().size());
+        return read;
+    }
+
+    private void quarantine(QueueLog log, List<Slot> damaged) {
+        for (Slot slot : damaged) {
+            if (!slot.isQuarantined()) {
+                writer.accept(round -> segments.quarantine(log.queue, slot));
+            }
+        }
+    }
+
+    private static Loaded loaded(SlotReader.Read read, int ticket, long stopsAt) {
+        if (read.damaged().isEmpty()) {
+            return new Loaded(ticket, read.messages());
+        }
+        return new Loaded(
+                ticket,
+                read.messages().stream()
+                        .filter(message -> message.position() < stopsAt)
+                        .toList(),
+                read.damaged().stream()
+                        .filter(slot -> slot.position() <= stopsAt)
+                        .map(slot -> new Unreadable(slot.position(), slot.bodyBytes(), slot.died()))
+                        .toList(),
+                stopsAt < Long.MAX_VALUE);
+    }
+
+    private static long firstAlive(List<Slot> damaged) {
+        return damaged.stream()
+                .filter(slot -> !slot.died())
+                .mapToLong(Slot::position)
+                .findFirst()
+                .orElse(Long.MAX_VALUE);
+    }
+}

@@ -1,0 +1,75 @@
+package io.jumpmq.store.writer;
+
+import io.jumpmq.broker.queue.Priorities;
+import io.jumpmq.store.messages.MessageSegments.Slot;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Reads all messages of this node's replicas once a day, so that damage is found while another replica can still heal it. For the
+ * writing thread.
+ */
+final class ReplicaScan {
+    /** Short enough for a node that is restarted daily. */
+    private static final long FIRST_AFTER_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    private static final long PERIOD_NANOS = TimeUnit.DAYS.toNanos(1);
+    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final int STEP_BYTES = 4 << 20;
+    private static final int STEP_MESSAGES = 4096;
+
+    private final OpenQueues queues;
+    private final LogReader reader;
+    private final Executor reading;
+
+    private final ArrayDeque<QueueLog> remaining = new ArrayDeque<>();
+
+    /** The next position of the first remaining log. */
+    private long from;
+
+    private long nextPassAt;
+    private long nextStepAt;
+    private volatile boolean isReading;
+
+    ReplicaScan(OpenQueues queues, LogReader reader, Executor reading, long nowNanos) {
+        this.queues = queues;
+        this.reader = reader;
+        this.reading = reading;
+        this.nextPassAt = nowNanos + FIRST_AFTER_NANOS;
+        this.nextStepAt = nowNanos;
+    }
+
+    /** Takes a step if one is due. All messages in the index must have been written. */
+    void run(long nowNanos) {
+        if (remaining.isEmpty() && nowNanos - nextPassAt >= 0) {
+            nextPassAt = nowNanos + PERIOD_NANOS;
+            remaining.addAll(queues.replicas());
+        }
+        if (!remaining.isEmpty() && !isReading && nowNanos - nextStepAt >= 0) {
+            nextStepAt = nowNanos + STEP_NANOS;
+            step();
+        }
+    }
+
+    private void step() {
+        isReading = true;
+        int bytes = STEP_BYTES;
+        int messages = STEP_MESSAGES;
+        while (!remaining.isEmpty() && bytes > 0 && messages > 0) {
+            QueueLog log = remaining.element();
+            List<Slot> slots = reader.segments().find(log.queue, from, Priorities.ALL, messages, bytes);
+            long end = slots.isEmpty() ? 0 : slots.get(slots.size() - 1).position() + 1;
+            if (!slots.isEmpty()) {
+                reading.execute(reader.verify(log, slots));
+                messages -= slots.size();
+                bytes -= slots.stream().mapToInt(Slot::size).sum();
+            } else {
+                remaining.remove();
+            }
+            from = end;
+        }
+        reading.execute(() -> isReading = false);
+    }
+}
