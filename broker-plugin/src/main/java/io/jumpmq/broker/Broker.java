@@ -44,6 +44,7 @@ public final class Broker {
     private final ReplyAddresses replies;
     private final List<BrokerListener> listeners = new CopyOnWriteArrayList<>();
     private volatile @Nullable MessageFormat traceFormat;
+    private volatile Routers routers = Routers.NONE;
 
     /** A broker without virtual hosts and users, all of whose queues run here. */
     public Broker(
@@ -158,6 +159,16 @@ public final class Broker {
         return counters;
     }
 
+    /** The cluster's routers. */
+    public Routers routers() {
+        return routers;
+    }
+
+    /** Makes this broker a router, or a node that serves routers. Before clients connect. */
+    public void attach(Routers newRouters) {
+        routers = newRouters;
+    }
+
     /** Adds a listener for catalog changes. */
     public void listen(BrokerListener listener) {
         listeners.add(listener);
@@ -212,7 +223,7 @@ public final class Broker {
     private final class OtherNodes implements ReplyAddresses.Elsewhere {
         @Override
         public boolean isMember(NodeId node) {
-            return catalog().cluster().member(node) != null;
+            return catalog().cluster().member(node) != null || routers.router(node) != null;
         }
 
         @Override

@@ -112,7 +112,13 @@ public final class OperatorChannel {
     }
 
     private Publisher publisher(VirtualHost vhost) {
-        return new Publisher(broker.catalog(), broker.counters().drops(), vhost, home);
+        return new Publisher(
+                broker.catalog(),
+                broker.counters().drops(),
+                vhost,
+                home,
+                () -> null,
+                broker.routers().forwarder(home));
     }
 
     /** Publishes a message; false: there is no queue for it, and nothing will be settled. */
@@ -344,7 +350,7 @@ public final class OperatorChannel {
                         done.complete(stats);
                     }
                 };
-                queue.port().stat(home, answer);
+                queue.port().statNow(home, answer);
             }
         });
         return done;

@@ -21,6 +21,7 @@ public final class Publication implements Sized {
     private static final Receiver<Publication> REFUSED = publication -> publication.answered(PublishOutcome.REFUSED);
     private static final Receiver<Publication> UNREACHABLE =
             publication -> publication.answered(PublishOutcome.UNREACHABLE);
+    private static final Receiver<Publication> STALE = publication -> publication.answered(PublishOutcome.STALE);
     private static final Receiver<Publication> UNKNOWN = publication -> publication.answered(PublishOutcome.UNKNOWN);
 
     private final Message message;
@@ -90,6 +91,7 @@ public final class Publication implements Sized {
             case DELETED -> DELETED;
             case REFUSED -> REFUSED;
             case UNREACHABLE -> UNREACHABLE;
+            case STALE -> STALE;
             case UNKNOWN -> UNKNOWN;
         };
         from.send(publisherLoop, answer, this);

@@ -10,6 +10,9 @@ public enum PublishOutcome {
     REFUSED,
     /** A queue cannot be reached, and does not have the message. */
     UNREACHABLE,
+
+    /** A router sent it by a ring that has changed since; the queue does not have it. Only the router's forwarder sees this. */
+    STALE,
     /** The link to a queue was lost before it answered: nobody can tell whether it has the message. */
     UNKNOWN
 }

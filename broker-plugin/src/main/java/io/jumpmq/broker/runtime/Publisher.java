@@ -14,6 +14,7 @@ import io.jumpmq.metrics.DropReason;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,11 +28,16 @@ public final class Publisher {
         Publication.@Nullable Settlement watch();
     }
 
+    /** The {@link Publication#unconfirmed} of a message whose answer only a forwarder waits for, so write-behind may take its time. */
+    private static final int UNAWAITED = 1 << 16;
+
     private final Catalog catalog;
     private final DropCounters drops;
     private final Watcher watcher;
     private final VirtualHost vhost;
     private final Loop loop;
+    private final @Nullable Forwarder forwarder;
+    private final Function<Message, QueuePort[]> currentRoute = this::currentRoute;
     private final VirtualHost.Routing routing = new VirtualHost.Routing();
 
     // Where the last message went, good for the same key while nothing has changed.
@@ -42,11 +48,27 @@ public final class Publisher {
 
     /** One that publishes from a loop. */
     public Publisher(Catalog catalog, DropCounters drops, VirtualHost vhost, Loop loop) {
-        this(catalog, drops, vhost, loop, () -> null);
+        this(catalog, drops, vhost, loop, () -> null, null);
     }
 
-    /** One whose messages are followed. */
+    /** One whose messages are followed, on a node. */
     public Publisher(Catalog catalog, DropCounters drops, VirtualHost vhost, Loop loop, Watcher watcher) {
+        this(catalog, drops, vhost, loop, watcher, null);
+    }
+
+    /**
+     * One whose messages are followed.
+     *
+     * @param forwarder null on a node
+     */
+    public Publisher(
+            Catalog catalog,
+            DropCounters drops,
+            VirtualHost vhost,
+            Loop loop,
+            Watcher watcher,
+            @Nullable Forwarder forwarder) {
+        this.forwarder = forwarder;
         this.catalog = catalog;
         this.drops = drops;
         this.watcher = watcher;
@@ -119,8 +141,8 @@ public final class Publisher {
     /** Hands a message over, and wants no answer. */
     public void send(Message message, QueuePort[] queues) {
         Publication.Settlement watched = watcher.watch();
-        if (watched != null) {
-            send(message, 0, 0, new InFlight(queues, this::countIfDropped, watched));
+        if (watched != null || forwarder != null) {
+            send(message, 0, watched == null ? UNAWAITED : 0, new InFlight(queues, this::countIfDropped, watched));
             return;
         }
         for (QueuePort queue : queues) {
@@ -134,7 +156,7 @@ public final class Publisher {
             case ACCEPTED -> null;
             case DELETED -> DropReason.QUEUE_DELETED;
             case REFUSED -> DropReason.MAXLEN;
-            case UNREACHABLE -> DropReason.UNREACHABLE;
+            case UNREACHABLE, STALE -> DropReason.UNREACHABLE;
             case UNKNOWN -> DropReason.LINK_LOST;
         };
         if (reason != null) {
@@ -165,9 +187,18 @@ public final class Publisher {
     private void send(Message message, long sequenceNumber, int unconfirmed, InFlight inFlight) {
         Publication publication =
                 new Publication(message, sequenceNumber, unconfirmed, inFlight.queues.length, loop, inFlight);
+        if (forwarder != null) {
+            forwarder.send(publication, inFlight.queues, currentRoute);
+            return;
+        }
         for (QueuePort queue : inFlight.queues) {
             queue.publish(loop, publication);
         }
+    }
+
+    private QueuePort[] currentRoute(Message message) {
+        ExchangeRecord exchange = vhost.exchange(message.exchange());
+        return exchange == null ? new QueuePort[0] : routeOrDrop(exchange, message);
     }
 
     /** A message whose queues have not all answered. */
@@ -200,8 +231,7 @@ public final class Publisher {
         }
 
         private boolean coversRoute(Message message) {
-            ExchangeRecord exchange = vhost.exchange(message.exchange());
-            return exchange == null || Set.copyOf(List.of(queues)).containsAll(List.of(routeOrDrop(exchange, message)));
+            return Set.copyOf(List.of(queues)).containsAll(List.of(currentRoute(message)));
         }
     }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Asks the system for addresses, which may take seconds: on a thread of its own, that is there while it is needed. */
-final class AddressLookup {
+public final class AddressLookup {
     private static final int IDLE_SECONDS = 5;
 
     private final ThreadPoolExecutor thread =
@@ -18,12 +18,12 @@ final class AddressLookup {
                 return created;
             });
 
-    AddressLookup() {
+    public AddressLookup() {
         thread.allowCoreThreadTimeOut(true);
     }
 
     /** Hands over the address, on any thread; one that is not known is unresolved. */
-    void find(String host, int port, Consumer<InetSocketAddress> found) {
+    public void find(String host, int port, Consumer<InetSocketAddress> found) {
         if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
             found.accept(new InetSocketAddress(host, port));
         } else {

@@ -33,6 +33,9 @@ public final class ClusterSecret {
     /** What other nodes' proofs may be made with: their copy of the file may have been saved with a byte order mark, or without. */
     private final List<SecretKeySpec> accepted;
 
+    /** What keys are derived from: the same for all copies of the file. */
+    private final SecretKeySpec plain;
+
     private final int length;
 
     /**
@@ -46,7 +49,8 @@ public final class ClusterSecret {
             throw new IllegalArgumentException("the cluster secret is empty");
         }
         key = key(verbatim);
-        accepted = List.of(key, key(secret), key(BYTE_ORDER_MARK + secret));
+        plain = key(secret);
+        accepted = List.of(key, plain, key(BYTE_ORDER_MARK + secret));
         length = secret.getBytes(StandardCharsets.UTF_8).length;
     }
 
@@ -117,6 +121,11 @@ public final class ClusterSecret {
     /** How many bytes there are to guess. */
     public int length() {
         return length;
+    }
+
+    /** A key of 32 bytes for one purpose, which reveals neither the secret nor the key for another. */
+    public byte[] derive(String purpose) {
+        return proof(plain, ("JumpMQ key for " + purpose).getBytes(StandardCharsets.UTF_8));
     }
 
     /** What only somebody can make of a message who knows the secret: 32 bytes. */

@@ -44,6 +44,8 @@ public interface Links {
         /** Messages of queues: a connection for each pair of loops. */
         QUEUES,
         /** Records from leaders of queues to their followers: a connection for each pair of loops. */
-        REPLICATION
+        REPLICATION,
+        /** A router's uplink to one node: its commands, and the catalog's changes. */
+        ROUTERS
     }
 }

@@ -20,7 +20,7 @@ record Opening(int oldest, int newest, Service service, int loop, boolean isTls)
     private static final int MAGIC = 0x4A4D504C;
 
     private static final List<Service> SERVICES =
-            List.of(Service.CONSENSUS, Service.MEMBERS, Service.QUEUES, Service.REPLICATION);
+            List.of(Service.CONSENSUS, Service.MEMBERS, Service.QUEUES, Service.REPLICATION, Service.ROUTERS);
 
     void write(ByteBuf out) {
         out.writeInt(MAGIC).writeByte(oldest).writeByte(newest);

@@ -25,7 +25,8 @@ public final class Rpc {
     public enum Subject {
         MEMBERSHIP(1),
         OPERATIONS(2),
-        ADDRESSES(3);
+        ADDRESSES(3),
+        ROUTERS(8);
 
         private final byte code;
 
