@@ -9,6 +9,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
+import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueuePort;
@@ -65,7 +66,7 @@ public final class OperatorChannel {
                 exchange,
                 message,
                 user,
-                queues -> broker.backpressure().congestion().alarmFor(queues));
+                queues -> HomeCongestion.alarmFor(queues, broker.backpressure().congestion()));
     }
 
     /** As {@link #publish}, for a health check that fetches its message again at once: an alarm does not stop it. */

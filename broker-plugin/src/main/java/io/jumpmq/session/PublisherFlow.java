@@ -88,7 +88,7 @@ public final class PublisherFlow {
 
     /** The alarm that forbids publishing to these queues now; empty: there is none. */
     public String alarmFor(QueuePort[] queues) {
-        return cutOff.isEmpty() ? congestion.alarmFor(queues) : cutOff;
+        return cutOff.isEmpty() ? HomeCongestion.alarmFor(queues, congestion) : cutOff;
     }
 
     /**

@@ -22,6 +22,7 @@ import io.jumpmq.broker.queue.PublishTicket;
 import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueueOutput;
 import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.UnusedReason;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.metrics.StoreFigures;
@@ -153,7 +154,7 @@ class DiskStoreTest {
             List<String> taken = new ArrayList<>();
             await().until(() -> {
                 ask(core -> {
-                    while (taken.size() < count && !core.awaitsLoad(loop.nowMillis())) {
+                    while (taken.size() < count && !core.awaitsLoad(false, loop.nowMillis())) {
                         Delivery entry = core.get(false, loop.nowMillis());
                         if (entry == null) {
                             return null;
@@ -190,6 +191,11 @@ class DiskStoreTest {
     }
 
     private final class Ticket implements PublishTicket {
+        @Override
+        public void abandoned() {
+            throw new AssertionError("the queue was not abandoned");
+        }
+
         @Override
         public void accepted() {
             confirmed.incrementAndGet();
@@ -323,7 +329,7 @@ class DiskStoreTest {
         await().until(() -> subject.store.messages().congestion() == Congestion.DISK);
         subject.ask(core -> {
             Delivery entry = Objects.requireNonNull(core.get(false, loop.nowMillis()));
-            core.requeue(entry, loop.nowMillis());
+            core.settle(Settlement.REQUEUE, List.of(entry), loop.nowMillis());
             return entry.position();
         });
         disk.room(4 * SEGMENT);
@@ -331,7 +337,7 @@ class DiskStoreTest {
         assertThat(storeFailures).isEmpty();
         subject.store.close(Map.of(1L, 0L));
         Subject again = new Subject(disk, settings(0), quorum());
-        await().until(() -> again.ask(core -> !core.awaitsLoad(loop.nowMillis())));
+        await().until(() -> again.ask(core -> !core.awaitsLoad(false, loop.nowMillis())));
         Delivery found = again.ask(core -> Objects.requireNonNull(core.get(true, loop.nowMillis())));
         assertThat(found.deliveryCount()).isEqualTo(1);
         assertThat(found.message().body()).hasSize((int) SEGMENT + 1);
@@ -392,7 +398,7 @@ class DiskStoreTest {
         Subject again = new Subject(disk, settings(0));
         List<Boolean> redelivered = new ArrayList<>();
         for (int i = 3; i < 10; i++) {
-            await().until(() -> again.ask(core -> !core.awaitsLoad(loop.nowMillis())));
+            await().until(() -> again.ask(core -> !core.awaitsLoad(false, loop.nowMillis())));
             redelivered.add(again.ask(core -> {
                 Delivery entry = core.get(true, loop.nowMillis());
                 return entry != null && entry.redelivered();
@@ -511,7 +517,7 @@ class DiskStoreTest {
         assertThat(subject.take(5)).containsExactly("0", "1", "2", "3", "4");
         await().untilAsserted(() ->
                 assertThat(subject.ask(MessageQueue::figures).stopped()).isTrue());
-        assertThat(subject.<Boolean>ask(core -> core.awaitsLoad(loop.nowMillis())))
+        assertThat(subject.<Boolean>ask(core -> core.awaitsLoad(false, loop.nowMillis())))
                 .as("who fetches is answered, with nothing")
                 .isFalse();
         assertThat(subject.ask(MessageQueue::ready)).isEqualTo(95);
@@ -536,7 +542,7 @@ class DiskStoreTest {
                 throw defect;
             }
         };
-        assertThat(subject.<Boolean>ask(core -> core.awaitsLoad(loop.nowMillis())))
+        assertThat(subject.<Boolean>ask(core -> core.awaitsLoad(false, loop.nowMillis())))
                 .isTrue();
         await().untilAsserted(() -> assertThat(storeFailures).containsExactly(defect));
         assertThat(subject.store.messages().congestion()).as("publishers wait").isEqualTo(Congestion.DISK);

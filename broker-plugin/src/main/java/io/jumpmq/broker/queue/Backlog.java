@@ -113,6 +113,20 @@ final class Backlog {
         return sequence.take();
     }
 
+    /** Removes a message from any place, as if it had been delivered. Returns null if it is not ready. */
+    @Nullable QueueEntry remove(LogListener.Stored stored) {
+        PagedSequence sequence = byLevel[levelOf(stored.message().header().priority())];
+        QueueEntry entry = sequence == null || stored.death() != null ? null : sequence.remove(stored);
+        if (entry != null) {
+            markSeen(entry);
+        }
+        return entry;
+    }
+
+    void forEachHeld(Consumer<QueueEntry> visitor) {
+        sequences.forEach(sequence -> sequence.forEachHeld(visitor));
+    }
+
     /** Removes all messages; see {@link PagedSequence#clear}. */
     void clear(Consumer<QueueEntry> held) {
         while (total.count > 0) {
@@ -150,14 +164,22 @@ final class Backlog {
 
     // Expiry: at the head of a classic queue, and at both heads of a quorum queue.
 
-    /** The sequence whose head is the next to expire. */
-    PagedSequence nextToExpire(long nowMillis) {
-        PagedSequence urgent = isQuorum ? byLevel[1] : null;
-        if (urgent == null) {
-            return next();
+    /**
+     * The sequence whose head is the next to expire; null if none can.
+     *
+     * @param mayLoad whether a paged-out head counts
+     */
+    @Nullable PagedSequence nextToExpire(long nowMillis, boolean mayLoad) {
+        PagedSequence urgent = isQuorum ? expirable(byLevel[1], mayLoad) : null;
+        PagedSequence other = expirable(isQuorum ? lowest : next(), mayLoad);
+        if (urgent == null || other == null) {
+            return urgent == null ? other : urgent;
         }
-        boolean isNormalFirst = lowest.headExpiresAtMillis() <= Math.max(nowMillis, urgent.headExpiresAtMillis());
-        return isNormalFirst ? lowest : urgent;
+        return other.headExpiresAtMillis() <= Math.max(nowMillis, urgent.headExpiresAtMillis()) ? other : urgent;
+    }
+
+    private static @Nullable PagedSequence expirable(@Nullable PagedSequence sequence, boolean mayLoad) {
+        return mayLoad || (sequence != null && sequence.head() != null) ? sequence : null;
     }
 
     // Paging.
@@ -183,13 +205,13 @@ final class Backlog {
         sequences.forEach(PagedSequence::resume);
     }
 
-    /** The log has these messages from before a restart. */
+    /** The log has these messages from before the queue began. */
     void recover(LogListener.Recovered found) {
         lowest.seen = Math.min(found.seen(), found.last());
         for (LogListener.Group group : found.ready()) {
             if (group.count() > 0) {
                 PagedSequence sequence = sequenceOf(group.priority());
-                sequence.recover(found.first(), found.last(), group.count(), group.bytes());
+                sequence.recover(found.first(), found.last(), group);
                 sequence.seen = lowest.seen;
             }
         }

@@ -131,10 +131,6 @@ final class Consumers {
         return all.size();
     }
 
-    List<QueueConsumer> all() {
-        return List.copyOf(all);
-    }
-
     @Nullable QueueConsumer active() {
         return dispatcher.active();
     }

@@ -21,6 +21,9 @@ final class DeadLettering {
 
     static final long RETRY_MILLIS = 1_000;
 
+    /** The memory that the log's index needs in addition for a dead message. */
+    private static final int INDEX_BYTES = 112;
+
     private final QueueOutput output;
     private final QueueStorage storage;
     private final QueueCounters counters;
@@ -68,8 +71,9 @@ final class DeadLettering {
         return total.bytes;
     }
 
-    int pagedOutCount() {
-        return waiting.pagedOutCount();
+    /** The memory that the log needs to remember the deaths of paged-out messages. */
+    long indexBytes() {
+        return (long) waiting.pagedOutCount() * INDEX_BYTES;
     }
 
     /** Whether dead letters wait for credit. */
@@ -82,17 +86,32 @@ final class DeadLettering {
         return retryAtMillis;
     }
 
-    /** Takes a message that is neither ready nor unacknowledged. */
+    /** Takes a message that has left the backlog, or was rejected. The log needs its death only if it may be recovered as dead. */
     void die(QueueEntry entry, DeathReason reason) {
+        die(entry, reason, atLeastOnce || isBehind() || !hasCredit() || (hasExchange && output.isReplicated()));
+    }
+
+    /** Takes a message that the full queue has refused. It lies among ready messages in the log, so its death is always recorded. */
+    void refused(QueueEntry entry) {
+        if (hasExchange) {
+            storage.store(entry, null);
+        }
+        die(entry, DeathReason.MAXLEN, true);
+    }
+
+    private void die(QueueEntry entry, DeathReason reason, boolean isRecorded) {
         counters.died(reason);
         output.died(reason);
         entry.setDeath(reason);
-        if (atLeastOnce || isBehind() || !hasCredit()) {
+        if (isRecorded) {
             storage.recordDeath(entry);
         }
         storage.countHeaders(entry);
         waiting.insert(entry);
         send();
+        if (isBehind()) {
+            storage.noteMayPageOut();
+        }
     }
 
     private void send() {
@@ -114,7 +133,7 @@ final class DeadLettering {
         DeathReason reason = Objects.requireNonNull(entry.death());
         if (!hasExchange) {
             output.dropped(reason);
-            storage.forget(entry);
+            storage.discard(entry);
             return;
         }
         if (!atLeastOnce) {
@@ -136,7 +155,7 @@ final class DeadLettering {
     /** A dead letter is safe, or has been given up. */
     void delivered(QueueEntry entry) {
         unkeep(entry);
-        storage.forget(entry);
+        storage.discard(entry);
         send();
     }
 
@@ -152,6 +171,7 @@ final class DeadLettering {
             storage.retain(entry);
             storage.recordDeath(entry);
             waiting.insert(entry);
+            storage.noteMayPageOut();
         }
         retryAtMillis = Math.min(retryAtMillis, nowMillis + RETRY_MILLIS);
     }
@@ -166,13 +186,19 @@ final class DeadLettering {
         send();
     }
 
+    void forEachHeld(Consumer<QueueEntry> visitor) {
+        kept.forEach(visitor);
+        waiting.forEachHeld(visitor);
+    }
+
     void pageOut(long keepBytes) {
         waiting.pageOut(keepBytes);
     }
 
-    /** The log has these dead messages from before a restart. */
+    /** The log has these dead messages from before the queue began. */
     void recover(List<LogListener.Died> recovered) {
-        recovered.forEach(dead -> waiting.recover(dead.position(), dead.position(), 1, dead.bodyBytes()));
+        recovered.forEach(dead ->
+                waiting.recover(dead.position(), dead.position(), new LogListener.Group(0, 1, dead.bodyBytes())));
         send();
     }
 

@@ -7,8 +7,8 @@ import java.util.TreeMap;
  * The positions of the messages that a {@link PagedSequence} has paged out, as ranges.
  *
  * <p>Messages that have never left the sequence share one range, the tail: between them, the log has no other ready message of the same
- * priorities. Between messages that left and returned lie others, such as unacknowledged ones. These need exact runs, which all
- * precede the tail.
+ * priorities. Between messages that left and returned lie others, such as unacknowledged ones. These need runs that leave the
+ * others out. All runs precede the tail.
  */
 final class PagedPositions {
     /** The value of {@link #first} when nothing is paged out. */
@@ -28,11 +28,11 @@ final class PagedPositions {
 
     /** The end of the first range. */
     long endOfFirst() {
-        return isFirstExact() ? runs.firstEntry().getValue() : tailLast;
+        return isFirstRun() ? runs.firstEntry().getValue() : tailLast;
     }
 
-    /** Whether every position in the first range is a paged-out message. */
-    boolean isFirstExact() {
+    /** Whether the first range is a run, and not the tail. */
+    boolean isFirstRun() {
         return !runs.isEmpty();
     }
 
@@ -57,7 +57,7 @@ final class PagedPositions {
 
     /** Shortens the first range so that it starts behind this position, or removes it. */
     void removeUpTo(long position) {
-        if (isFirstExact()) {
+        if (isFirstRun()) {
             long end = runs.pollFirstEntry().getValue();
             if (position < end) {
                 runs.put(position + 1, end);
@@ -65,7 +65,31 @@ final class PagedPositions {
         } else {
             tailFirst = position < tailLast ? position + 1 : NONE;
         }
-        first = isFirstExact() ? runs.firstKey() : tailFirst;
+        first = isFirstRun() ? runs.firstKey() : tailFirst;
+    }
+
+    /** Splits the range that contains a position; what precedes the position becomes a run. Returns whether there was such a range. */
+    boolean remove(long position) {
+        Map.Entry<Long, Long> run = runs.floorEntry(position);
+        long start;
+        if (tailFirst <= position && position <= tailLast) {
+            start = tailFirst;
+            tailFirst = position < tailLast ? position + 1 : NONE;
+        } else if (run != null && position <= run.getValue()) {
+            start = run.getKey();
+            long end = run.getValue();
+            runs.remove(start);
+            if (position < end) {
+                runs.put(position + 1, end);
+            }
+        } else {
+            return false;
+        }
+        if (start < position) {
+            runs.put(start, position - 1);
+        }
+        first = isFirstRun() ? runs.firstKey() : tailFirst;
+        return true;
     }
 
     void clear() {

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.PriorityQueue;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Messages in the order of their positions, each either in memory or paged out to the log. A queue has one sequence for each priority,
  * and one for dead letters that wait.
  *
- * <p>Messages leave at the head only. Publishing and taking cost O(1); a message that returns or is loaded costs O(log n) of those in
+ * <p>Messages leave at the head, unless they are claimed. Publishing and taking cost O(1); a message that returns or is loaded costs O(log n) of those in
  * memory. At most one load is in flight.
  */
 final class PagedSequence {
@@ -43,7 +44,7 @@ final class PagedSequence {
             new PriorityQueue<>(1, (left, right) -> Long.compare(left.position(), right.position()));
 
     private final PagedPositions positions = new PagedPositions();
-    private final Sum pagedOut = new Sum();
+    private final Sum.PagedOut pagedOut = new Sum.PagedOut();
     private int heldCount;
     private long heldBytes;
     private long insertedBytes;
@@ -126,6 +127,39 @@ final class PagedSequence {
         total.add(-1, -entry.bodyBytes());
         passed(entry);
         return entry;
+    }
+
+    /** Removes a message that is paged out, loaded or requeued. Returns null if this sequence has no such message. */
+    @Nullable QueueEntry remove(LogListener.Stored stored) {
+        QueueEntry entry =
+                positions.remove(stored.position()) ? removePagedOut(stored) : removeInserted(stored.position());
+        if (entry != null) {
+            total.add(-1, -entry.bodyBytes());
+            passed(entry);
+        }
+        return entry;
+    }
+
+    private QueueEntry removePagedOut(LogListener.Stored stored) {
+        QueueEntry entry = storage.loaded(stored, priorities.lowest(), pagedOut);
+        pagedOutExpiresAtMillis = UNKNOWN;
+        if (pagedOut.count == 0) {
+            positions.clear();
+        }
+        return entry;
+    }
+
+    private @Nullable QueueEntry removeInserted(long position) {
+        for (Iterator<QueueEntry> entries = inserted.iterator(); entries.hasNext(); ) {
+            QueueEntry entry = entries.next();
+            if (entry.position() == position) {
+                entries.remove();
+                insertedBytes -= entry.bodyBytes();
+                countHeld(-1, entry);
+                return entry;
+            }
+        }
+        return null;
     }
 
     /** Notes that a message has left, so that it can return. */
@@ -223,16 +257,16 @@ final class PagedSequence {
         storage.pageOut(entry, pagedOut);
     }
 
-    /** The log has these messages, between two positions, from before a restart. */
-    void recover(long first, long last, int count, long bytes) {
+    /** The log has these messages, between two positions, from before the queue began. */
+    void recover(long first, long last, LogListener.Group group) {
         if (ticket == DEAD) {
             positions.addExactly(first);
         } else {
             positions.addToTail(first);
             positions.addToTail(last);
         }
-        total.add(count, bytes);
-        storage.recovered(count, bytes, pagedOut);
+        total.add(group.count(), group.bytes());
+        storage.recovered(group, pagedOut);
     }
 
     // Loading.
@@ -269,7 +303,7 @@ final class PagedSequence {
         }
         long first = positions.first();
         long last = positions.endOfFirst();
-        int count = (int) Math.min(maxMessages, positions.isFirstExact() ? last - first + 1 : pagedOut.count);
+        int count = (int) Math.min(maxMessages, positions.isFirstRun() ? last - first + 1 : pagedOut.count);
         int maxBytes = (int) Math.max(1, Math.min(MAX_LOAD_BYTES, keepBytes / 2));
         long expectedBytes = Math.max(nextBytes(), Math.min(maxBytes, count * nextBytes()));
         awaitsMemory = !storage.reserve(expectedBytes, outstandingBytes);
@@ -293,38 +327,39 @@ final class PagedSequence {
         if (asked.first != positions.first()) {
             return;
         }
+        long last = Math.min(asked.last, positions.endOfFirst()); // A claim may have split the range.
         long reached = -1;
         for (LogListener.Stored stored : loaded.messages()) {
             reached = Math.max(reached, stored.position());
-            if (belongs(asked, stored.position(), stored.death() != null)) {
+            if (belongs(last, stored.position(), stored.death() != null)) {
                 QueueEntry entry = storage.loaded(stored, priorities.lowest(), pagedOut);
                 entry.acquiredCount = Math.max(entry.acquiredCount, entry.position() <= seen ? 1 : 0);
                 hold(entry);
             }
         }
         for (LogListener.Unreadable unreadable : loaded.unreadable()) {
-            boolean belongs = belongs(asked, unreadable.position(), unreadable.died());
+            boolean belongs = belongs(last, unreadable.position(), unreadable.died());
             if (belongs && loaded.stops()) {
                 stopped = true;
                 reached = Math.max(reached, unreadable.position() - 1);
                 break;
             }
             reached = Math.max(reached, unreadable.position());
-            exactUpTo = Math.max(exactUpTo, Math.min(unreadable.position(), asked.last));
+            exactUpTo = Math.max(exactUpTo, Math.min(unreadable.position(), last));
             if (belongs) {
                 total.add(-1, -unreadable.bodyBytes());
                 storage.unreadable(unreadable.bodyBytes(), pagedOut);
             }
         }
-        positions.removeUpTo(reached < 0 && !stopped ? asked.last : Math.min(reached, asked.last));
+        positions.removeUpTo(reached < 0 && !stopped ? last : Math.min(reached, last));
         pagedOutExpiresAtMillis = UNKNOWN;
         if (pagedOut.count == 0 || positions.first() == PagedPositions.NONE) {
             dropPagedOut();
         }
     }
 
-    private boolean belongs(Load asked, long position, boolean isDead) {
-        return position <= asked.last && (ticket == DEAD || !isDead);
+    private boolean belongs(long last, long position, boolean isDead) {
+        return position <= last && (ticket == DEAD || !isDead);
     }
 
     private void dropPagedOut() {

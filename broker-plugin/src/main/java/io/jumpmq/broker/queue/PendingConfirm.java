@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A publisher that waits for the log. Once it is answered it keeps no message in memory, however long those before it wait. */
 final class PendingConfirm {
-    /** The position of what waits only for those before it. */
+    /** The position of one that is answered. */
     static final long NOTHING = -1;
 
     private long position;
@@ -23,6 +23,18 @@ final class PendingConfirm {
     /** {@link Publication#unconfirmed}. */
     int unconfirmed() {
         return ticket == null ? 0 : ticket.unconfirmed();
+    }
+
+    boolean isWaiting() {
+        return ticket != null;
+    }
+
+    /** Answers that the outcome is unknown, if it has not answered. */
+    void abandon() {
+        if (ticket != null) {
+            ticket.abandoned();
+            ticket = null;
+        }
     }
 
     /** Answers, if it has not. */

@@ -10,6 +10,9 @@ public interface PublishTicket {
     /** The queue is full and refuses new messages. */
     void refused();
 
+    /** The queue stopped leading before the message was safe. Its successor may or may not have it. */
+    void abandoned();
+
     /** {@link Publication#unconfirmed}. */
     default int unconfirmed() {
         return 0;

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * the end.
  */
 public final class QueueConsumer {
-    private final ConsumerEndpoint endpoint;
+    /** A window that no bytes in flight can open again. */
+    private static final int SHUT_WINDOW = Integer.MIN_VALUE / 2;
+
+    private ConsumerEndpoint endpoint;
     private final String tag;
     private final boolean noAck;
     private final boolean exclusive;
@@ -94,6 +97,20 @@ public final class QueueConsumer {
     /** How many messages it has that it did not acknowledge yet. On the queue's loop. */
     public int unacknowledged() {
         return unacknowledged;
+    }
+
+    /** Stops deliveries until {@link MessageQueue#reattach}. On the queue's loop. */
+    public void suspend() {
+        windowBytes = SHUT_WINDOW;
+    }
+
+    /** Starts anew behind another endpoint, with a full window and without credit. */
+    void reattach(ConsumerEndpoint newEndpoint, boolean newNeedsCredit) {
+        endpoint = newEndpoint;
+        needsCredit = newNeedsCredit;
+        windowBytes = QueuePort.WINDOW_BYTES;
+        credit = 0;
+        wantsCredit = false;
     }
 
     /** Whether it has room for a message; if it has to ask for credit, then its turn is the time to ask. */

@@ -28,23 +28,4 @@ public record QueueFigures(
         boolean stopped,
         int consumers,
         @Nullable String activeTag,
-        QueueCounters counters) {
-    /** With what is ready or dead elsewhere, and takes no memory here. */
-    public QueueFigures and(QueueFigures rest) {
-        return new QueueFigures(
-                ready + rest.ready,
-                readyBytes + rest.readyBytes,
-                unacknowledged,
-                unacknowledgedBytes,
-                pagedOut + rest.ready + rest.dead,
-                dead + rest.dead,
-                deadBytes + rest.deadBytes,
-                heldBytes,
-                persistent + rest.persistent,
-                persistentBytes + rest.persistentBytes,
-                stopped || rest.stopped,
-                consumers,
-                activeTag,
-                counters);
-    }
-}
+        QueueCounters counters) {}

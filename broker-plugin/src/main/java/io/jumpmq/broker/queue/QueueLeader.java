@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.loop.Receiver;
+
 /**
  * A queue as it runs on the node that leads it. Call these methods on the queue's loop, and pass the callbacks of its log on to it.
  *
@@ -9,7 +11,7 @@ package io.jumpmq.broker.queue;
  * any      -> ABANDONED  abandon: another node leads, or may
  * </pre>
  */
-public interface QueueLeader extends QueuePort, LogListener {
+public interface QueueLeader extends LeaderPort, LogListener {
     /**
      * Begins to serve. Work that arrives earlier waits.
      *
@@ -21,17 +23,32 @@ public interface QueueLeader extends QueuePort, LogListener {
     /** A new epoch with the same leader has begun: new messages get no lower position than this. */
     void continueFrom(long firstPosition);
 
+    /** A position above all that this leader has given or recovered, also after it has resigned. */
+    long nextPosition();
+
+    /** Runs an action once the loops of all connected nodes have {@linkplain #resume resumed}, or after 1 s; not after {@link #resign}. */
+    void whenResumed(Runnable action);
+
+    /**
+     * Whether the catalog may still apply a deletion that this leader has proposed. Until the epoch ends, no other leader may then run
+     * on this log: it would confirm messages that the deletion discards.
+     */
+    boolean mayBeDeleted();
+
+    /** Reads the queue's log: {@link MessageLog#read}. */
+    void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver);
+
     /** Sets whether transient messages are appended to the log too, for a move: those in memory at once, and each later one. */
     void logEverything(boolean on);
 
     /**
-     * Stops changing the log, answers all further work as unreachable, and cancels consumers as moved. Confirms that wait still follow
+     * Stops changing the log, and refuses all further work as {@link LeaderPort} describes. Confirms that wait still follow
      * {@link #durable}.
      *
      * @return the position up to which messages may have been delivered
      */
     long resign();
 
-    /** Resigns, answers what still waits as unreachable, and frees its memory. The log keeps the messages. */
+    /** Resigns, answers what still waits as unreachable, and frees its memory. The log keeps the messages. Harmless in any state. */
     void abandon();
 }

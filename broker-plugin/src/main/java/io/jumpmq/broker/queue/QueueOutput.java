@@ -18,6 +18,11 @@ public interface QueueOutput {
         return Integer.MAX_VALUE;
     }
 
+    /** Whether the queue has a replica set, so that another leader may replace it without its knowledge. */
+    default boolean isReplicated() {
+        return false;
+    }
+
     /** A message has died, whatever becomes of it. For those who count. */
     default void died(DeathReason reason) {}
 

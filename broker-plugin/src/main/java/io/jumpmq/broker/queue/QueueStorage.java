@@ -17,12 +17,17 @@ final class QueueStorage {
     /** In the order of their positions. */
     private final ArrayDeque<PendingConfirm> becomingDurable = new ArrayDeque<>();
 
-    /** Its count and size are those of all paged-out messages; its persistent part is that of the whole queue. */
-    private final Sum sum = new Sum();
+    /** The paged-out messages of all sequences. */
+    final Sum pagedOut = new Sum();
+
+    /** The persistent messages, paged-out ones included. */
+    final Sum persistent = new Sum();
 
     private long headerBytes;
     private long reservedBytes;
     private boolean hasUnreadable;
+    private boolean logsEverything;
+    private boolean mayPageOut;
 
     QueueStorage(QueueSettings settings, MessageLog log, QueueOutput output) {
         this.log = log;
@@ -34,23 +39,6 @@ final class QueueStorage {
 
     MessageLog log() {
         return log;
-    }
-
-    /** How many messages are persistent, paged-out ones included. */
-    int persistent() {
-        return sum.persistent;
-    }
-
-    long persistentBytes() {
-        return sum.persistentBytes;
-    }
-
-    int pagedOut() {
-        return sum.count;
-    }
-
-    long pagedOutBytes() {
-        return sum.bytes;
     }
 
     /** Size of what the messages in memory have beside their bodies. A header that several share counts for each. */
@@ -68,6 +56,9 @@ final class QueueStorage {
     /** Appends a new message to the log if it is persistent, and confirms it once it is safe. */
     void store(QueueEntry entry, @Nullable PublishTicket ticket) {
         if (!isPersistent(entry.message())) {
+            if (logsEverything) {
+                log(entry);
+            }
             PublishTicket.accept(ticket);
             return;
         }
@@ -78,7 +69,21 @@ final class QueueStorage {
             becomingDurable.add(entry.confirm);
         }
         if (log.append(entry, true)) {
-            confirm(entry);
+            confirm(entry.confirm);
+        }
+    }
+
+    /** Sets whether transient messages are appended too, when they are published or come back as dead letters. */
+    void setLogsEverything(boolean on) {
+        logsEverything = on;
+    }
+
+    /** Appends a message as transient, unless the log has it. */
+    void log(QueueEntry entry) {
+        if (!entry.logged) {
+            entry.logged = true;
+            log.append(entry, false);
+            recordDeath(entry);
         }
     }
 
@@ -93,9 +98,9 @@ final class QueueStorage {
         }
     }
 
-    private void confirm(QueueEntry entry) {
-        if (entry.confirm != null) {
-            entry.confirm.accept();
+    private void confirm(@Nullable PendingConfirm confirm) {
+        if (confirm != null) {
+            confirm.accept();
             durable(PendingConfirm.NOTHING);
         }
     }
@@ -126,12 +131,32 @@ final class QueueStorage {
         }
     }
 
+    /** A delivered message is ready again. A quorum queue keeps its delivery count in the log. */
+    void requeued(QueueEntry entry, boolean failed) {
+        mayPageOut = true;
+        if (failed && isQuorum && entry.logged) {
+            log.returned(entry);
+        }
+    }
+
     // Messages in memory.
+
+    /** A message that could not be paged out has entered a sequence. */
+    void noteMayPageOut() {
+        mayPageOut = true;
+    }
+
+    /** See {@link MessageQueue#takeMayPageOut}. */
+    boolean takeMayPageOut() {
+        boolean may = mayPageOut;
+        mayPageOut = false;
+        return may;
+    }
 
     private void countPersistent(QueueEntry entry) {
         if (!entry.persistent && isPersistent(entry.message())) {
             entry.persistent = true;
-            sum.addPersistent(1, entry.bodyBytes());
+            persistent.add(1, entry.bodyBytes());
         }
     }
 
@@ -154,7 +179,7 @@ final class QueueStorage {
     void release(QueueEntry entry) {
         if (entry.persistent) {
             entry.persistent = false;
-            sum.addPersistent(-1, -entry.bodyBytes());
+            persistent.add(-1, -entry.bodyBytes());
         }
         uncountHeaders(entry);
     }
@@ -163,48 +188,66 @@ final class QueueStorage {
     void retain(QueueEntry entry) {
         countPersistent(entry);
         countHeaders(entry);
+        if (logsEverything) {
+            log(entry);
+        }
     }
 
-    /** A message is gone. No crash can lose it any more, so its publisher need not wait for the log. */
-    void forget(QueueEntry entry) {
+    /** A consumer has taken a message for good, so its publisher need not wait for the log. */
+    void consumed(QueueEntry entry) {
+        delete(entry);
+        confirm(entry.confirm);
+    }
+
+    /**
+     * The queue has purged, dropped or dead-lettered a message. If it has replicas, the confirm waits until that is safe: a deposed
+     * leader must not confirm what its successor would have kept.
+     */
+    void discard(QueueEntry entry) {
+        delete(entry);
+        PendingConfirm confirm = entry.confirm;
+        if (confirm != null && confirm.isWaiting() && output.isReplicated()) {
+            log.whenSafe(() -> confirm(confirm));
+        } else {
+            confirm(confirm);
+        }
+    }
+
+    private void delete(QueueEntry entry) {
         release(entry);
         entry.setDeath(null);
         if (entry.logged) {
             entry.logged = false;
             log.delete(entry.position());
         }
-        confirm(entry);
     }
 
     // Paged-out messages. Each call also updates {@code part}, the sum of one sequence.
 
     /** A message leaves memory; the log gets it if it does not have it. */
-    void pageOut(QueueEntry entry, Sum part) {
+    void pageOut(QueueEntry entry, Sum.PagedOut part) {
         uncountHeaders(entry);
         countPersistent(entry);
-        if (!entry.logged) {
-            entry.logged = true;
-            log.append(entry, false);
-            recordDeath(entry);
-        }
+        log(entry);
         if (hasPriorities) {
             recordReturn(entry);
         }
         countPagedOut(1, entry.bodyBytes(), entry.persistent, part);
     }
 
-    private void countPagedOut(int count, long bytes, boolean arePersistent, Sum part) {
-        sum.add(count, bytes);
+    private void countPagedOut(int count, long bytes, boolean arePersistent, Sum.PagedOut part) {
+        pagedOut.add(count, bytes);
         part.add(count, bytes);
         if (arePersistent) {
-            part.addPersistent(count, bytes);
+            part.persistent.add(count, bytes);
         }
     }
 
-    /** The log has these persistent messages from before a restart. */
-    void recovered(int count, long bytes, Sum part) {
-        countPagedOut(count, bytes, true, part);
-        sum.addPersistent(count, bytes);
+    /** The log has these messages from before the queue began. */
+    void recovered(LogListener.Group group, Sum.PagedOut part) {
+        countPagedOut(group.count(), group.bytes(), false, part);
+        part.persistent.add(group.persistentCount(), group.persistentBytes());
+        persistent.add(group.persistentCount(), group.persistentBytes());
     }
 
     /** See {@link QueueOutput#reserve}. */
@@ -219,7 +262,7 @@ final class QueueStorage {
     }
 
     /** A message is in memory again. */
-    QueueEntry loaded(LogListener.Stored stored, int priority, Sum part) {
+    QueueEntry loaded(LogListener.Stored stored, int priority, Sum.PagedOut part) {
         QueueEntry entry =
                 QueueEntry.of(stored.message(), stored.position(), stored.expiresAtMillis(), priority, stored.stamp());
         entry.annotated = stored.annotated();
@@ -234,25 +277,25 @@ final class QueueStorage {
     }
 
     /** A message cannot be read. The log keeps what is left of it until the queue is purged. */
-    void unreadable(int bodyBytes, Sum part) {
+    void unreadable(int bodyBytes, Sum.PagedOut part) {
         hasUnreadable = true;
-        boolean isPersistent = part.persistent > 0;
+        boolean isPersistent = part.persistent.count > 0;
         countPagedOut(-1, -bodyBytes, isPersistent, part);
         if (isPersistent) {
-            sum.addPersistent(-1, -bodyBytes);
+            persistent.add(-1, -bodyBytes);
         }
     }
 
     /** All paged-out messages of a sequence are gone. */
-    void dropped(Sum part) {
-        sum.addPersistent(-part.persistent, -part.persistentBytes);
-        part.addPersistent(-part.persistent, -part.persistentBytes);
+    void dropped(Sum.PagedOut part) {
+        persistent.add(-part.persistent.count, -part.persistent.bytes);
+        part.persistent.add(-part.persistent.count, -part.persistent.bytes);
         countPagedOut(-part.count, -part.bytes, false, part);
     }
 
     /** Whether the log has messages that no entry in memory stands for. */
     boolean hasMoreInLog() {
-        return sum.count > 0 || hasUnreadable;
+        return pagedOut.count > 0 || hasUnreadable;
     }
 
     /** Deletes all messages below {@code end} from the log, except the spared ones. */
@@ -277,9 +320,16 @@ final class QueueStorage {
         if (isDurable || log.loads()) {
             log.deleteQueue();
         }
-        sum.addPersistent(-sum.persistent, -sum.persistentBytes);
+        durable(Long.MAX_VALUE);
+        abandon();
+    }
+
+    /** The queue has forgotten its messages. Publishers that still wait cannot be confirmed. */
+    void abandon() {
+        persistent.add(-persistent.count, -persistent.bytes);
         headerBytes = 0;
         reservedBytes = 0;
-        durable(Long.MAX_VALUE);
+        becomingDurable.forEach(PendingConfirm::abandon);
+        becomingDurable.clear();
     }
 }

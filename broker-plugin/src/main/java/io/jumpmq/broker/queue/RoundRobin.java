@@ -95,15 +95,6 @@ final class RoundRobin {
         consumer.inRotation = false;
     }
 
-    /** How many priorities its members have. */
-    int ranks() {
-        int count = 0;
-        for (Rank rank = highest; rank != null; rank = rank.lower) {
-            count++;
-        }
-        return count;
-    }
-
     private Rank rankOf(int priority) {
         Rank above = null;
         Rank rank = highest;

@@ -1,20 +1,19 @@
 package io.jumpmq.broker.queue;
 
-/** A number of messages and the size of their bodies, and the same for those of them that are persistent. */
-final class Sum {
+/** A number of messages and the size of their bodies. */
+sealed class Sum {
     int count;
     long bytes;
-    int persistent;
-    long persistentBytes;
 
     /** Negative values subtract. */
-    void add(int messages, long bodyBytes) {
+    final void add(int messages, long bodyBytes) {
         count += messages;
         bytes += bodyBytes;
     }
 
-    void addPersistent(int messages, long bodyBytes) {
-        persistent += messages;
-        persistentBytes += bodyBytes;
+    /** The paged-out messages of one sequence. */
+    static final class PagedOut extends Sum {
+        /** Those of them that are persistent. */
+        final Sum persistent = new Sum();
     }
 }

@@ -1,11 +1,11 @@
 package io.jumpmq.broker.queue;
 
 import java.util.Arrays;
-import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,18 +82,13 @@ final class UnackedMessages {
         return at;
     }
 
-    NavigableSet<Long> positions() {
-        return Arrays.stream(entries)
-                .filter(Objects::nonNull)
-                .map(QueueEntry::position)
-                .collect(Collectors.toCollection(TreeSet::new));
+    /** In no order. */
+    Stream<QueueEntry> entries() {
+        return Arrays.stream(entries).filter(Objects::nonNull);
     }
 
-    /** Takes all out, in no order. */
-    List<QueueEntry> takeAll() {
-        List<QueueEntry> all = Arrays.stream(entries).filter(Objects::nonNull).toList();
-        clear();
-        return all;
+    NavigableSet<Long> positions() {
+        return entries().map(QueueEntry::position).collect(Collectors.toCollection(TreeSet::new));
     }
 
     void clear() {

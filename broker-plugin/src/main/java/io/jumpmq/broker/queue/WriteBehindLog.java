@@ -1,6 +1,9 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.loop.Receiver;
 import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds a queue's persistent messages back from its log for a moment, as long as its consumers are about as quick as the disk: what
@@ -142,7 +145,7 @@ public final class WriteBehindLog implements MessageLog {
         return isWatched;
     }
 
-    /** The broker stops: nothing is held back any more. */
+    /** Holds nothing back from now on. */
     public void stop() {
         isStopped = true;
         caughtUp();
@@ -193,5 +196,25 @@ public final class WriteBehindLog implements MessageLog {
     @Override
     public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
         caughtUp().load(from, priorities, maxMessages, maxBytes, ticket);
+    }
+
+    @Override
+    public void read(long from, int maxMessages, int maxBytes, Receiver<LogListener.Loaded> receiver) {
+        caughtUp().read(from, maxMessages, maxBytes, receiver);
+    }
+
+    @Override
+    public void whenSafe(Runnable action) {
+        caughtUp().whenSafe(action);
+    }
+
+    @Override
+    public boolean isThrottled() {
+        return log.isThrottled();
+    }
+
+    @Override
+    public @Nullable Congestion congestion() {
+        return log.congestion();
     }
 }

@@ -64,7 +64,7 @@ public final class Backpressure {
         if (here.isAlarm()) {
             return new HomeCongestion(here.reason());
         }
-        return here == Congestion.BUSY ? HomeCongestion.BUSY : null;
+        return here == Congestion.BUSY ? HomeCongestion.BUSY : queue.congestion();
     }
 
     /** The resource alarms in effect on this node. */

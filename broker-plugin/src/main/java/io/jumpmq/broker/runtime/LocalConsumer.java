@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.QueueConsumer;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
+import java.util.function.Function;
 
 /** A consumer of a local queue. What its queue says on its own loop is sent to the subscriber's. */
 final class LocalConsumer implements ConsumerEndpoint {
@@ -22,22 +23,36 @@ final class LocalConsumer implements ConsumerEndpoint {
     private final Receiver<Subscriber.Cancellation> cancellations;
 
     LocalConsumer(Loop home, Loop loop, Subscription terms, Subscriber subscriber) {
+        this(
+                home,
+                loop,
+                subscriber,
+                endpoint -> new QueueConsumer(
+                        endpoint,
+                        terms.tag(),
+                        terms.noAck(),
+                        terms.exclusive(),
+                        terms.prefetch(),
+                        terms.needsCredit(),
+                        terms.priority()));
+    }
+
+    private LocalConsumer(
+            Loop home, Loop loop, Subscriber subscriber, Function<ConsumerEndpoint, QueueConsumer> consumer) {
         this.home = home;
         this.loop = loop;
-        this.consumer = new QueueConsumer(
-                this,
-                terms.tag(),
-                terms.noAck(),
-                terms.exclusive(),
-                terms.prefetch(),
-                terms.needsCredit(),
-                terms.priority());
+        this.consumer = consumer.apply(this);
         this.outcomes = subscriber::subscribed;
         this.deliveries = subscriber::delivered;
         this.creditWanted = unused -> subscriber.wantsCredit();
         this.returns = subscriber::creditReturned;
         this.requirements = subscriber::creditRequired;
         this.cancellations = subscriber::cancelled;
+    }
+
+    /** The same consumer, with another subscriber. */
+    LocalConsumer successor(Loop newLoop, Subscriber subscriber) {
+        return new LocalConsumer(home, newLoop, subscriber, endpoint -> consumer);
     }
 
     QueueConsumer consumer() {

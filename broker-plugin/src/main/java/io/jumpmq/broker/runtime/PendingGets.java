@@ -43,6 +43,12 @@ final class PendingGets {
         }
     }
 
+    /** The queue has resigned. */
+    void turnAway() {
+        waiting.forEach(get -> home.send(get.from, get.answer, new QueueReply.NotLeader<>()));
+        waiting.clear();
+    }
+
     private void reply(Fetched fetched) {
         Get get = waiting.remove();
         home.send(get.from, get.answer, new QueueReply.Answered<>(fetched));

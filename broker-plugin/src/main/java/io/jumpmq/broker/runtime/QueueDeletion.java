@@ -3,6 +3,7 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.ConsumerExit;
@@ -10,9 +11,9 @@ import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.DeleteResult.Status;
 import io.jumpmq.broker.queue.MessageQueue;
-import io.jumpmq.broker.queue.QueueStat;
+import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.UnusedReason;
-import java.util.ArrayDeque;
+import io.jumpmq.broker.runtime.QueueMailbox.Hold;
 
 /**
  * Deletes a local queue on request, by {@code x-expires} or by auto-delete. The queue decides, because only its loop can check a
@@ -24,7 +25,8 @@ import java.util.ArrayDeque;
  * PROPOSED -> OPEN      the catalog refused; the waiting work continues
  * PROPOSED -> IN_DOUBT  the catalog timed out and may still apply it; the queue is unreachable
  * IN_DOUBT -> DELETED   the proposal, or a retry of it, was applied
- * OPEN     -> DELETED   the catalog deleted it with its connection, node or virtual host, or it has moved away
+ * IN_DOUBT -> OPEN      the catalog refused a retry
+ * OPEN     -> DELETED   the catalog deleted it with its connection, node or virtual host
  * </pre>
  */
 final class QueueDeletion {
@@ -40,23 +42,25 @@ final class QueueDeletion {
         DELETED
     }
 
-    private record Waiting(Runnable work, int bytes) {}
-
     private final QueueContext context;
     private final QueueRecord queue;
     private final Loop home;
+    private final QueueMailbox mailbox;
     private final MessageQueue core;
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
 
     private State state = State.OPEN;
 
     /** Counts the times that the queue fell out of use, so that a timer can recognise that it is outdated. */
     private int disuses;
 
-    QueueDeletion(QueueContext context, QueueRecord queue, Loop home, MessageQueue core) {
+    /** Set while the last consumer of an auto-delete queue leaves. */
+    private boolean hasLostLastConsumer;
+
+    QueueDeletion(QueueContext context, QueueRecord queue, Loop home, QueueMailbox mailbox, MessageQueue core) {
         this.context = context;
         this.queue = queue;
         this.home = home;
+        this.mailbox = mailbox;
         this.core = core;
     }
 
@@ -65,36 +69,45 @@ final class QueueDeletion {
         return state == State.OPEN;
     }
 
-    /** Whether work has to {@linkplain #hold wait} for the catalog's answer. */
-    boolean isProposed() {
-        return state == State.PROPOSED;
-    }
-
-    /** Runs work after the catalog's answer. Until then, its bytes count against the memory watermark. */
-    void hold(Runnable work, int bytes) {
-        waiting.add(new Waiting(work, bytes));
-        context.memory().add(bytes);
-    }
-
-    /** Deletes the open queue if the request's conditions hold. */
-    void request(DeleteRequest request, QueueStat stat, Receiver<DeleteResult> answer) {
-        DeleteResult result = request.check(stat, core.unacknowledged(), queue.move() != null);
+    /** Deletes the queue if the request's conditions hold. */
+    void request(DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
+        if (!isOpen()) {
+            answer.receive(new QueueReply.Unreachable<>());
+            return;
+        }
+        DeleteResult result = request.check(core.stat(), core.unacknowledged(), queue.move() != null);
         if (result.status() != Status.DELETED) {
-            answer.receive(result);
+            answer.receive(new QueueReply.Answered<>(result));
             return;
         }
         propose(request.user(), outcome -> {
             if (isApplied(outcome)) {
-                answer.receive(result);
+                answer.receive(new QueueReply.Answered<>(result));
+            } else if (isOpen() && outcome instanceof Outcome.Refused && queue.replicas() != null) {
+                answer.receive(new QueueReply.NotLeader<>());
             } else {
-                answer.receive(
-                        DeleteResult.failed(state == State.OPEN ? Status.NO_QUORUM : Status.IN_DOUBT, cause(outcome)));
+                Status status = isOpen() ? Status.NO_QUORUM : Status.IN_DOUBT;
+                answer.receive(new QueueReply.Answered<>(DeleteResult.failed(status, cause(outcome))));
             }
         });
     }
 
-    /** The last consumer of an auto-delete queue has gone. Runs {@code then} once the queue is deleted or known to stay. */
-    void lastConsumerGone(ConsumerExit exit, Runnable then) {
+    /** The core has fallen out of use. If its last consumer has left, {@link #consumersLeft} follows. */
+    void unused(UnusedReason reason) {
+        if (reason == UnusedReason.EXPIRED) {
+            deleteIfStillUnused(reason, disuses);
+        } else {
+            hasLostLastConsumer = true;
+        }
+    }
+
+    /** Runs {@code then} at once, or, if an auto-delete queue has lost its last consumer, once it is deleted or known to stay. */
+    void consumersLeft(ConsumerExit exit, Runnable then) {
+        if (!hasLostLastConsumer) {
+            then.run();
+            return;
+        }
+        hasLostLastConsumer = false;
         disuses++;
         if (exit == ConsumerExit.LEFT) {
             deleteUnused(UnusedReason.LAST_CONSUMER_GONE, then);
@@ -104,11 +117,6 @@ final class QueueDeletion {
             deleteUnusedLater(UnusedReason.LAST_CONSUMER_GONE, RETURN_MILLIS);
         }
         then.run();
-    }
-
-    /** The queue's {@code x-expires} has passed. */
-    void expired() {
-        deleteIfStillUnused(UnusedReason.EXPIRED, disuses);
     }
 
     private void deleteUnused(UnusedReason reason, Runnable then) {
@@ -126,13 +134,11 @@ final class QueueDeletion {
 
     private void deleteUnusedLater(UnusedReason reason, long delayMillis) {
         int disuse = disuses;
-        home.schedule(() -> deleteIfStillUnused(reason, disuse), delayMillis);
+        home.schedule(() -> mailbox.run(() -> deleteIfStillUnused(reason, disuse)), delayMillis);
     }
 
     private void deleteIfStillUnused(UnusedReason reason, int disuse) {
-        if (isProposed()) {
-            hold(() -> deleteIfStillUnused(reason, disuse), 0);
-        } else if ((reason == UnusedReason.EXPIRED || disuse == disuses) && core.isUnused(reason)) {
+        if ((reason == UnusedReason.EXPIRED || disuse == disuses) && core.isUnused(reason)) {
             deleteUnused(reason, () -> {});
         }
     }
@@ -140,31 +146,47 @@ final class QueueDeletion {
     /** @param then runs in the new state, before the waiting work */
     private void propose(String user, Receiver<Outcome> then) {
         state = State.PROPOSED;
-        submit(user, outcome -> {
-            if (isProposed() && !isApplied(outcome)) {
+        mailbox.hold(Hold.DELETION);
+        Command deletion = command();
+        submit(deletion, user, outcome -> {
+            if (state == State.PROPOSED && !isApplied(outcome)) {
                 boolean mayBeApplied = outcome instanceof Outcome.Unknown || outcome instanceof Outcome.Failed;
                 state = mayBeApplied ? State.IN_DOUBT : State.OPEN;
-                retryWhileInDoubt(user);
+                retryWhileInDoubt(deletion, user);
             }
             then.receive(outcome);
-            resume();
+            if (state != State.PROPOSED) {
+                mailbox.release(Hold.DELETION);
+            }
         });
     }
 
-    private void retryWhileInDoubt(String user) {
+    /** A refusal means that the epoch has ended, so the first proposal cannot be applied any more either. */
+    private void retryWhileInDoubt(Command deletion, String user) {
         if (state == State.IN_DOUBT) {
-            home.schedule(() -> submit(user, outcome -> retryWhileInDoubt(user)), RETRY_MILLIS);
+            home.schedule(
+                    () -> submit(deletion, user, outcome -> {
+                        if (state == State.IN_DOUBT && outcome instanceof Outcome.Refused) {
+                            state = State.OPEN;
+                        }
+                        retryWhileInDoubt(deletion, user);
+                    }),
+                    RETRY_MILLIS);
         }
     }
 
-    private void submit(String user, Receiver<Outcome> then) {
-        context.commands()
-                .submit(
-                        home,
-                        new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id()),
-                        user,
-                        !user.isEmpty(),
-                        then);
+    /** With replicas, the catalog refuses it in a later epoch: a deposed leader must not delete a queue that only it finds empty. */
+    private Command command() {
+        ReplicaSet set = queue.replicas();
+        if (set == null) {
+            return new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
+        }
+        boolean isCurrent = core.nextPosition() >= set.firstPosition(); // The catalog may be ahead of this loop.
+        return new Command.DeleteLedQueue(queue.vhost(), queue.name(), queue.id(), set.epoch() - (isCurrent ? 0 : 1));
+    }
+
+    private void submit(Command deletion, String user, Receiver<Outcome> then) {
+        context.commands().submit(home, deletion, user, !user.isEmpty(), then);
     }
 
     private boolean isApplied(Outcome outcome) {
@@ -183,14 +205,8 @@ final class QueueDeletion {
     /** The catalog no longer has the queue on this node. */
     void deleted() {
         state = State.DELETED;
-        resume();
-    }
-
-    private void resume() {
-        while (!isProposed() && !waiting.isEmpty()) {
-            Waiting next = waiting.remove();
-            context.memory().add(-next.bytes);
-            next.work.run();
+        for (Hold hold : Hold.values()) {
+            mailbox.release(hold);
         }
     }
 }

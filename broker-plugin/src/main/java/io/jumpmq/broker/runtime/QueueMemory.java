@@ -47,7 +47,7 @@ final class QueueMemory {
         return isGranted;
     }
 
-    /** The queue has been deleted. */
+    /** The queue has been deleted or abandoned. */
     void close() {
         budget.cancel(onRelease);
     }
@@ -65,7 +65,7 @@ final class QueueMemory {
         if (isAlarmed || queue.heldBytes() > keep) {
             queue.pageOut(keep);
         }
-        long footprint = queue.footprint();
+        long footprint = queue.statistics().footprint();
         long change = footprint - reportedBytes;
         if (Math.abs(change) >= STEP_BYTES || (footprint == 0 && change != 0)) {
             reportedBytes = footprint;
@@ -77,7 +77,7 @@ final class QueueMemory {
     private void throttle(MessageQueue queue, long now) {
         if (now - sampledMillis >= SAMPLE_MILLIS) {
             long deliveries = queue.counters().delivered() + queue.counters().deliveredNoAck();
-            long weight = 1 + queue.readyBytes() / Math.max(1, queue.ready()) / LARGE_BYTES;
+            long weight = 1 + queue.statistics().readyBytes() / Math.max(1, queue.ready()) / LARGE_BYTES;
             if ((deliveries - sampledDeliveries) * weight >= FAST_PER_MILLI * (now - sampledMillis)) {
                 fastUntilMillis = now + FAST_MILLIS;
             }
@@ -86,7 +86,9 @@ final class QueueMemory {
             throttleBytes = budget.throttleBytes();
         }
         boolean isBehind = now < fastUntilMillis
-                && (long) queue.ready() * Message.OVERHEAD_BYTES + queue.readyBytes() > throttleBytes;
+                && (long) queue.ready() * Message.OVERHEAD_BYTES
+                                + queue.statistics().readyBytes()
+                        > throttleBytes;
         if (isBehind != throttled) {
             throttled = isBehind;
         }

@@ -18,7 +18,7 @@ class AtLeastOnceTest {
     private List<QueueEntry> rejected(String... bodies) {
         test.publish(bodies);
         QueueConsumer consumer = test.consume("c", 0);
-        test.queue.reject(test.channel.taken(), test.now);
+        test.queue.settle(Settlement.REJECT, test.channel.taken(), test.now);
         test.queue.remove(consumer, test.now);
         return List.copyOf(test.output.deadEntries);
     }
@@ -40,12 +40,12 @@ class AtLeastOnceTest {
         QueueEntry entry = rejected("a").get(0);
         fail(entry);
         assertThat(log.records).containsExactly("+a", "xa");
-        assertThat(test.queue.persistent()).isEqualTo(1);
+        assertThat(test.queue.figures().persistent()).isEqualTo(1);
         test.pass(DeadLettering.RETRY_MILLIS);
         test.queue.deadLettered(entry);
         assertThat(log.records).containsExactly("+a", "xa", "-a");
-        assertThat(test.queue.persistent()).isZero();
-        assertThat(test.queue.dead()).isZero();
+        assertThat(test.queue.figures().persistent()).isZero();
+        assertThat(test.queue.figures().dead()).isZero();
     }
 
     @Test
@@ -85,7 +85,7 @@ class AtLeastOnceTest {
         assertThat(sent()).containsExactly("m" + DeadLettering.MAX_IN_FLIGHT + " rejected");
         test.pass(DeadLettering.RETRY_MILLIS);
         assertThat(sent()).containsExactly("m0 rejected");
-        assertThat(test.queue.dead()).isEqualTo(99);
+        assertThat(test.queue.figures().dead()).isEqualTo(99);
     }
 
     @Test
@@ -96,7 +96,7 @@ class AtLeastOnceTest {
         shortQueue.channel.taken().forEach(shortQueue::reject);
         shortQueue.publish("c");
         assertThat(shortQueue.queue.counters().refused()).isEqualTo(1);
-        assertThat(shortQueue.queue.heldMessages()).isEqualTo(2);
+        assertThat(shortQueue.queue.statistics().heldMessages()).isEqualTo(2);
         shortQueue.queue.deadLettered(shortQueue.output.deadEntries.get(0));
         shortQueue.publish("d");
         assertThat(shortQueue.queue.counters().refused()).isEqualTo(1);
@@ -134,7 +134,7 @@ class AtLeastOnceTest {
         test.pass(DeadLettering.RETRY_MILLIS);
         test.queue.deadLettered(entry);
         assertThat(log.records).containsExactly("+a", "xa", "+b", "-a", "-b");
-        assertThat(test.queue.dead()).isZero();
+        assertThat(test.queue.figures().dead()).isZero();
     }
 
     @Test
@@ -156,12 +156,14 @@ class AtLeastOnceTest {
         QueueUnderTest after = new QueueUnderTest(rules.maxLength(100), paging);
         paging.queue = after.queue;
         after.queue.recover(new LogListener.Recovered(0, 99, 0, 0, -1, dead));
-        assertThat(after.queue.dead()).isEqualTo(100);
+        assertThat(after.queue.figures().dead()).isEqualTo(100);
         assertThat(after.queue.figures().deadBytes()).isEqualTo(290);
         after.publish("refused");
         assertThat(after.queue.counters().refused()).isEqualTo(1);
         paging.answerAll();
-        assertThat(after.queue.heldMessages()).as("five loads of seven").isEqualTo(35);
+        assertThat(after.queue.statistics().heldMessages())
+                .as("five loads of seven")
+                .isEqualTo(35);
         requireAllSent(after, paging);
     }
 
@@ -178,8 +180,8 @@ class AtLeastOnceTest {
     void whatWaitsNeedsNoMemoryAndIsLoadedWhenItsTurnComes() {
         PagingTest.PagingLog paging = new PagingTest.PagingLog();
         QueueUnderTest queue = withDeadOnDisk(paging);
-        assertThat(queue.queue.heldMessages()).isEqualTo(DeadLettering.MAX_IN_FLIGHT);
-        assertThat(queue.queue.dead()).isEqualTo(100);
+        assertThat(queue.queue.statistics().heldMessages()).isEqualTo(DeadLettering.MAX_IN_FLIGHT);
+        assertThat(queue.queue.figures().dead()).isEqualTo(100);
         requireAllSent(queue, paging);
     }
 
@@ -191,8 +193,8 @@ class AtLeastOnceTest {
         assertThat(queue.queue.purge()).as("one is on its way from the log").isEqualTo(99);
         paging.answerAll();
         assertThat(paging.kept).isEmpty();
-        assertThat(queue.queue.persistent()).isZero();
-        assertThat(queue.queue.footprint()).isZero();
+        assertThat(queue.queue.figures().persistent()).isZero();
+        assertThat(queue.queue.statistics().footprint()).isZero();
         assertThat(queue.output.deadLetters).hasSize(DeadLettering.MAX_IN_FLIGHT);
     }
 
@@ -200,7 +202,7 @@ class AtLeastOnceTest {
         String[] bodies = IntStream.range(0, count).mapToObj(i -> "m" + i).toArray(String[]::new);
         queue.publish(bodies);
         QueueConsumer consumer = queue.consume("c", 0);
-        queue.queue.reject(queue.channel.taken(), queue.now);
+        queue.queue.settle(Settlement.REJECT, queue.channel.taken(), queue.now);
         queue.queue.remove(consumer, queue.now);
         return IntStream.range(0, count)
                 .mapToObj(i -> new LogListener.Died(i, bodies[i].length()))
@@ -218,11 +220,11 @@ class AtLeastOnceTest {
                         .mapToObj(i -> "m" + i + " rejected")
                         .toList());
         assertThat(paging.kept).isEmpty();
-        assertThat(queue.queue.dead()).isZero();
+        assertThat(queue.queue.figures().dead()).isZero();
         assertThat(queue.queue.figures().deadBytes()).isZero();
-        assertThat(queue.queue.persistent()).isZero();
+        assertThat(queue.queue.figures().persistent()).isZero();
         assertThat(queue.queue.heldBytes()).isZero();
-        assertThat(queue.queue.footprint()).isZero();
+        assertThat(queue.queue.statistics().footprint()).isZero();
     }
 
     @Test
@@ -240,7 +242,7 @@ class AtLeastOnceTest {
         after.queue.recover(new LogListener.Recovered(0, 2, 2, 2, -1, List.of(new LogListener.Died(1, 1))));
         paging.answerAll();
         assertThat(after.output.deadLetters).containsExactly("b rejected");
-        assertThat(after.queue.persistent()).isEqualTo(3);
+        assertThat(after.queue.figures().persistent()).isEqualTo(3);
         after.consume("c", 0);
         paging.answerAll();
         assertThat(after.channel.bodies()).containsExactly("a", "c");

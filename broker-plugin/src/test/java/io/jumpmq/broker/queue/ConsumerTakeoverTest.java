@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** In a quorum queue, a consumer of higher priority takes over from the single active consumer. */
@@ -42,7 +43,7 @@ class ConsumerTakeoverTest {
         Delivery held = test.consumeOne("a");
         QueueConsumer high = test.consumeWithPriority("high", 0, 10);
 
-        test.queue.defer(held, test.now);
+        test.queue.settle(Settlement.DEFER, List.of(held), test.now);
         assertThat(test.queue.activeConsumer()).isSameAs(high);
     }
 

@@ -62,7 +62,7 @@ class DeliveryOrderTest {
         lettering.publish("a", "b", "c");
         List<Delivery> held = lettering.channel.taken();
 
-        lettering.queue.reject(List.of(held.get(2), held.get(0), held.get(1)), lettering.now);
+        lettering.queue.settle(Settlement.REJECT, List.of(held.get(2), held.get(0), held.get(1)), lettering.now);
 
         assertThat(lettering.output.deadLetters).containsExactly("a rejected", "b rejected", "c rejected");
     }
@@ -96,7 +96,7 @@ class DeliveryOrderTest {
         List<Delivery> taken = fetch(1_000);
         Collections.shuffle(taken, new Random(7));
 
-        test.queue.requeue(taken, test.now);
+        test.queue.settle(Settlement.REQUEUE, taken, test.now);
 
         assertThat(test.drain()).isEqualTo(bodies);
     }

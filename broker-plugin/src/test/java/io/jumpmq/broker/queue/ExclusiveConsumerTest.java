@@ -23,7 +23,7 @@ class ExclusiveConsumerTest {
 
         assertThat(test.tryToConsume("second", true)).isEqualTo(ConsumeOutcome.EXCLUSIVE_USE);
         assertThat(test.tryToConsume("third", false)).isEqualTo(ConsumeOutcome.ACCEPTED);
-        assertThat(test.queue.consumers()).isEqualTo(2);
+        assertThat(test.queue.figures().consumers()).isEqualTo(2);
     }
 
     @Test

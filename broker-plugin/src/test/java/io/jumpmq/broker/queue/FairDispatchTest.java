@@ -239,7 +239,7 @@ class FairDispatchTest {
         test.publish("b", "c");
 
         assertThat(test.channel.heard()).containsExactly("c1: a", "c2: b", "c2: c");
-        assertThat(test.queue.consumers()).isEqualTo(1);
+        assertThat(test.queue.figures().consumers()).isEqualTo(1);
     }
 
     @Test
@@ -295,15 +295,15 @@ class FairDispatchTest {
     @Test
     void bytesAreCountedWhereTheMessagesAre() {
         test.publish("four", "seven77");
-        assertThat(test.queue.readyBytes()).isEqualTo(11);
+        assertThat(test.queue.figures().readyBytes()).isEqualTo(11);
 
         Delivery fetched = test.queue.get(false, test.now);
         assertThat(fetched).isNotNull();
-        assertThat(test.queue.readyBytes()).isEqualTo(7);
-        assertThat(test.queue.unacknowledgedBytes()).isEqualTo(4);
+        assertThat(test.queue.figures().readyBytes()).isEqualTo(7);
+        assertThat(test.queue.figures().unacknowledgedBytes()).isEqualTo(4);
 
         test.requeue(fetched);
-        assertThat(test.queue.readyBytes()).isEqualTo(11);
-        assertThat(test.queue.unacknowledgedBytes()).isZero();
+        assertThat(test.queue.figures().readyBytes()).isEqualTo(11);
+        assertThat(test.queue.figures().unacknowledgedBytes()).isZero();
     }
 }

@@ -34,7 +34,7 @@ class LateAcknowledgementTest {
 
     @Test
     void aRejection() {
-        test.queue.reject(List.of(first), test.now);
+        test.queue.settle(Settlement.REJECT, List.of(first), test.now);
 
         assertThat(test.output.deadLetters).isEmpty();
         assertThat(test.queue.unacknowledged()).isEqualTo(1);

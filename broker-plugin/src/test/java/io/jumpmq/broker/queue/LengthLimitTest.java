@@ -45,7 +45,7 @@ class LengthLimitTest {
         test.publish("a", "b", "eleven bytes");
 
         assertThat(test.queue.ready()).isZero();
-        assertThat(test.queue.readyBytes()).isZero();
+        assertThat(test.queue.figures().readyBytes()).isZero();
     }
 
     @Test

@@ -52,7 +52,7 @@ class LifeCycleTest {
         assertThat(test.queue.purge()).isEqualTo(3);
 
         assertThat(test.queue.ready()).isZero();
-        assertThat(test.queue.readyBytes()).isZero();
+        assertThat(test.queue.figures().readyBytes()).isZero();
         assertThat(test.queue.unacknowledged()).isEqualTo(1);
         assertThat(test.output.deadLetters).isEmpty();
         assertThat(test.queue.purge()).isZero();
@@ -70,7 +70,7 @@ class LifeCycleTest {
         test.queue.delete();
 
         assertThat(test.channel.heard()).containsExactly("c1 cancelled", "c2 cancelled");
-        assertThat(test.queue.consumers()).isZero();
+        assertThat(test.queue.figures().consumers()).isZero();
         assertThat(test.queue.ready()).isZero();
         assertThat(test.queue.unacknowledged()).isZero();
         assertThat(held).hasSize(2);
@@ -114,7 +114,7 @@ class LifeCycleTest {
         test.queue.delete();
 
         assertThat(test.tryToConsume("late", false)).isEqualTo(ConsumeOutcome.QUEUE_DELETED);
-        assertThat(test.queue.consumers()).isZero();
+        assertThat(test.queue.figures().consumers()).isZero();
     }
 
     @Test

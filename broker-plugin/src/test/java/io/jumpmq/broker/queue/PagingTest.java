@@ -227,7 +227,7 @@ class PagingTest {
                 case 4 -> queue.pageOut(random.nextInt(60));
                 case 5 -> log.answerOne();
                 case 6, 7, 8 -> {
-                    if (!queue.awaitsLoad(NOW)) {
+                    if (!queue.awaitsLoad(false, NOW)) {
                         Delivery entry = queue.get(false, NOW);
                         assertThat(entry == null ? null : number(entry))
                                 .as(what)
@@ -247,7 +247,7 @@ class PagingTest {
                     List<Delivery> back = held.stream()
                             .filter(unused -> random.nextInt(3) < share)
                             .toList();
-                    queue.requeue(back, NOW);
+                    queue.settle(Settlement.REQUEUE, back, NOW);
                     back.forEach(entry -> expected.add(number(entry)));
                     held.removeAll(back);
                 }
@@ -259,7 +259,7 @@ class PagingTest {
                 }
             }
             assertThat(queue.ready()).as(what).isEqualTo(expected.size());
-            assertThat(queue.readyBytes())
+            assertThat(queue.figures().readyBytes())
                     .as(what)
                     .isEqualTo(expected.stream().mapToLong(PagingTest::length).sum());
             assertThat(queue.unacknowledged()).as(what).isEqualTo(held.size());
@@ -267,8 +267,8 @@ class PagingTest {
                             expected.stream(), held.stream().map(PagingTest::number))
                     .filter(allPersistent::contains)
                     .toList();
-            assertThat(queue.persistent()).as(what).isEqualTo(remaining.size());
-            assertThat(queue.persistentBytes())
+            assertThat(queue.figures().persistent()).as(what).isEqualTo(remaining.size());
+            assertThat(queue.figures().persistentBytes())
                     .as(what)
                     .isEqualTo(remaining.stream().mapToLong(PagingTest::length).sum());
         }
@@ -287,12 +287,15 @@ class PagingTest {
         for (int i = 0; i < 30; i++) {
             held.add(Objects.requireNonNull(queue.get(false, NOW)));
         }
-        queue.requeue(held.stream().filter(entry -> entry.position() % 3 > 0).toList(), NOW);
+        queue.settle(
+                Settlement.REQUEUE,
+                held.stream().filter(entry -> entry.position() % 3 > 0).toList(),
+                NOW);
         queue.pageOut(0);
-        assertThat(queue.heldMessages())
+        assertThat(queue.statistics().heldMessages())
                 .as("those that wait for their acknowledgement")
                 .isEqualTo(10);
-        queue.requeue(held.get(3), NOW);
+        queue.settle(Settlement.REQUEUE, List.of(held.get(3)), NOW);
         queue.add(consumer(0), NOW);
         log.answerAll();
         assertThat(delivered)
@@ -308,7 +311,7 @@ class PagingTest {
     @Test
     void whatCameBackIsLoadedHoweverMuchHasComeBehindIt() {
         publish(0, 1);
-        queue.requeue(Objects.requireNonNull(queue.get(false, NOW)), NOW);
+        queue.settle(Settlement.REQUEUE, List.of(Objects.requireNonNull(queue.get(false, NOW))), NOW);
         queue.pageOut(0);
         queue.publish(
                 new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1 << 20]),
@@ -325,7 +328,8 @@ class PagingTest {
                 queue(Rules.plain().messageTtl(1_000).deadLettering().settings());
         ageing.publish(message(0, true), null, NOW);
         ageing.publish(message(1, true), null, NOW + 5);
-        ageing.requeue(
+        ageing.settle(
+                Settlement.REQUEUE,
                 List.of(Objects.requireNonNull(ageing.get(false, NOW)), Objects.requireNonNull(ageing.get(false, NOW))),
                 NOW);
         ageing.pageOut(0);
@@ -346,7 +350,7 @@ class PagingTest {
     void aConsumerGetsAllInOrderThroughManyLoads() {
         publish(0, 200);
         queue.pageOut(0);
-        assertThat(queue.heldMessages()).isZero();
+        assertThat(queue.statistics().heldMessages()).isZero();
         queue.add(consumer(0), NOW);
         queue.publish(message(200, false), null, NOW);
         log.answerAll();
@@ -370,7 +374,7 @@ class PagingTest {
         log.answerAll();
         assertThat(delivered).hasSize(21).last().extracting(PagingTest::body).isEqualTo("m20");
         assertThat(delivered.stream().filter(Delivery::redelivered)).hasSize(5);
-        assertThat(queue.persistent()).isEqualTo(21);
+        assertThat(queue.figures().persistent()).isEqualTo(21);
     }
 
     @Test
@@ -391,12 +395,12 @@ class PagingTest {
                 IntStream.range(0, 5)
                         .mapToObj(priority -> new LogListener.Group(priority, 4, 10))
                         .toList()));
-        assertThat(priorities.awaitsLoad(NOW)).isTrue();
+        assertThat(priorities.awaitsLoad(false, NOW)).isTrue();
         log.answerAll();
         List<String> order = new ArrayList<>();
         assertThat(log.read).as("only the head is loaded").isEqualTo(1);
         for (int i = 0; i < 20; i++) {
-            priorities.awaitsLoad(NOW);
+            priorities.awaitsLoad(false, NOW);
             log.answerAll();
             order.add(body(Objects.requireNonNull(priorities.get(true, NOW))));
         }
@@ -423,8 +427,8 @@ class PagingTest {
         }
         queue.recover(new LogListener.Recovered(0, 1, 2, 4, -1, List.of()));
         log.answerAll();
-        assertThat(queue.awaitsLoad(NOW)).as("m0 is at hand").isFalse();
-        assertThat(queue.awaitsLoad(NOW + 10)).as("m1 is on its way").isTrue();
+        assertThat(queue.awaitsLoad(false, NOW)).as("m0 is at hand").isFalse();
+        assertThat(queue.awaitsLoad(false, NOW + 10)).as("m1 is on its way").isTrue();
         log.answerAll(NOW + 10);
         assertThat(queue.get(true, NOW + 10))
                 .isNotNull()
@@ -448,9 +452,15 @@ class PagingTest {
     @Test
     void whatTheLogCannotGiveBackIsGone() {
         queue.recover(new LogListener.Recovered(0, 9, 10, 50, -1, List.of()));
-        assertThat(queue.awaitsLoad(NOW)).isTrue();
+        assertThat(queue.awaitsLoad(false, NOW)).isTrue();
         log.answerAll();
-        assertThat(Map.of("ready", queue.ready(), "bytes", queue.readyBytes(), "persistent", queue.persistent()))
+        assertThat(Map.of(
+                        "ready",
+                        queue.ready(),
+                        "bytes",
+                        queue.figures().readyBytes(),
+                        "persistent",
+                        queue.figures().persistent()))
                 .isEqualTo(Map.of("ready", 0, "bytes", 0L, "persistent", 0));
     }
 
@@ -468,7 +478,7 @@ class PagingTest {
         queue.pageOut(0);
         List<Integer> got = new ArrayList<>();
         for (int i = 0; i < 50 && queue.ready() > 0; i++) {
-            if (queue.awaitsLoad(NOW)) {
+            if (queue.awaitsLoad(false, NOW)) {
                 log.answerOne();
                 continue;
             }

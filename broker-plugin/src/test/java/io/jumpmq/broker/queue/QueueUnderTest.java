@@ -73,11 +73,11 @@ final class QueueUnderTest {
     }
 
     void reject(Delivery entry) {
-        queue.reject(entry, now);
+        queue.settle(Settlement.REJECT, List.of(entry), now);
     }
 
     void requeue(Delivery... entries) {
-        queue.requeue(List.of(entries), now);
+        queue.settle(Settlement.REQUEUE, List.of(entries), now);
     }
 
     /** Time passes and the queue is told. */

@@ -32,7 +32,7 @@ class QuorumPriorityTest {
 
     /** The next message, once the log has brought it; null if there is none. */
     private Delivery fetch() {
-        for (int loads = 0; test.queue.awaitsLoad(test.now); loads++) {
+        for (int loads = 0; test.queue.awaitsLoad(false, test.now); loads++) {
             assertThat(loads).as("loads for one message").isLessThan(100);
             log.answerOne();
         }
@@ -53,7 +53,7 @@ class QuorumPriorityTest {
     void twoUrgentMessagesLeaveForEachNormalOne(boolean pagedOut) {
         publish("n1 n2 n3 n4 u1 u2 u3 u4 u5");
         test.queue.pageOut(pagedOut ? 0 : Long.MAX_VALUE);
-        assertThat(test.queue.heldMessages()).isEqualTo(pagedOut ? 0 : 9);
+        assertThat(test.queue.statistics().heldMessages()).isEqualTo(pagedOut ? 0 : 9);
         assertThat(fetchAll()).isEqualTo("u1 u2 n1 u3 u4 n2 u5 n3 n4");
     }
 
@@ -104,7 +104,7 @@ class QuorumPriorityTest {
         test.acknowledge(fetch());
         assertThat(test.queue.noteSeen()).isEqualTo(-1);
 
-        test.queue.release(List.of(fetch()), test.now);
+        test.queue.settle(Settlement.RELEASE, List.of(fetch()), test.now);
         assertThat(test.queue.noteSeen())
                 .as("the log has no other sign that u2 was delivered")
                 .isEqualTo(3);
@@ -140,7 +140,7 @@ class QuorumPriorityTest {
                             if (how == Settlement.ACK) {
                                 each.acknowledge(one);
                             } else {
-                                each.queue.release(List.of(one), test.now);
+                                each.queue.settle(Settlement.RELEASE, List.of(one), test.now);
                             }
                         }
                     }
@@ -155,8 +155,12 @@ class QuorumPriorityTest {
                     }
                 }
             }
-            assertThat(test.queue.readyBytes()).as(what).isEqualTo(reference.queue.readyBytes());
-            assertThat(test.queue.persistent()).as(what).isEqualTo(reference.queue.persistent());
+            assertThat(test.queue.figures().readyBytes())
+                    .as(what)
+                    .isEqualTo(reference.queue.figures().readyBytes());
+            assertThat(test.queue.figures().persistent())
+                    .as(what)
+                    .isEqualTo(reference.queue.figures().persistent());
         }
     }
 

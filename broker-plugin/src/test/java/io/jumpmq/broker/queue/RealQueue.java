@@ -18,6 +18,7 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
     private final Map<Integer, Delivery> deliveries = new HashMap<>();
     private final Map<Integer, QueueEntry> dead = new HashMap<>();
     private final Map<Integer, QueueConsumer> consumers = new HashMap<>();
+    private final List<QueueConsumer> present = new ArrayList<>();
 
     RealQueue(QueueSettings settings, long now) {
         queue = new MessageQueue("q", settings, this, this, now);
@@ -42,17 +43,12 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
 
     @Override
     public void reject(int id, long now) {
-        delivered(List.of(id)).forEach(delivery -> queue.reject(delivery, now));
+        delivered(List.of(id)).forEach(delivery -> queue.settle(Settlement.REJECT, List.of(delivery), now));
     }
 
     @Override
     public void requeue(List<Integer> requeued, long now) {
-        List<Delivery> back = delivered(requeued);
-        if (back.size() == 1) {
-            queue.requeue(back.get(0), now);
-        } else {
-            queue.requeue(back, now);
-        }
+        queue.settle(Settlement.REQUEUE, delivered(requeued), now);
     }
 
     @Override
@@ -81,16 +77,21 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
         if (outcome != expected) {
             throw new AssertionError("checked as " + expected + " but is " + outcome);
         }
+        if (outcome == ConsumeOutcome.ACCEPTED) {
+            present.add(added);
+        }
         events.add("add c" + consumer + " " + outcome);
     }
 
     @Override
     public void cancel(int consumer, long now) {
+        present.remove(consumer(consumer));
         queue.remove(consumer(consumer), now);
     }
 
     @Override
     public void close(List<Integer> leaving, List<Integer> returned, long now) {
+        leaving.forEach(number -> present.remove(consumer(number)));
         queue.remove(leaving.stream().map(this::consumer).toList(), delivered(returned), now);
     }
 
@@ -145,13 +146,16 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
     public String summary() {
         QueueCounters counters = queue.counters();
         QueueConsumer active = queue.activeConsumer();
-        return "ready " + queue.ready() + "/" + queue.readyBytes() + " unacked " + queue.unacknowledged() + "/"
-                + queue.unacknowledgedBytes() + " persistent " + queue.persistent() + "/" + queue.persistentBytes()
+        return "ready " + queue.ready() + "/" + queue.figures().readyBytes() + " unacked " + queue.unacknowledged()
+                + "/"
+                + queue.figures().unacknowledgedBytes() + " persistent "
+                + queue.figures().persistent() + "/" + queue.figures().persistentBytes()
                 + " consumers "
-                + queue.consumerList().stream()
+                + present.stream()
                         .map(consumer -> consumer.tag() + ":" + consumer.unacknowledged())
                         .toList()
-                + " active " + (active == null ? "none" : active.tag()) + " deadline " + queue.nextDeadline()
+                + (present.size() == queue.figures().consumers() ? "" : " miscounted") + " active "
+                + (active == null ? "none" : active.tag()) + " deadline " + queue.nextDeadline()
                 + " published " + counters.published() + " refused " + counters.refused() + " delivered "
                 + counters.delivered() + "+" + counters.deliveredNoAck() + " got " + counters.got() + "+"
                 + counters.gotNoAck() + "+" + counters.getEmpty() + " redelivered " + counters.redelivered()
@@ -170,6 +174,7 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
 
     @Override
     public void cancelled(QueueConsumer consumer) {
+        present.remove(consumer);
         events.add("c" + consumer.tag() + " cancelled");
     }
 

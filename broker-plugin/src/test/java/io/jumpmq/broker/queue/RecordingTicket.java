@@ -13,4 +13,9 @@ record RecordingTicket(String prefix, List<String> answers) implements PublishTi
     public void refused() {
         answers.add(prefix + "refused");
     }
+
+    @Override
+    public void abandoned() {
+        answers.add(prefix + "abandoned");
+    }
 }

@@ -13,19 +13,20 @@ class RoundRobinTest {
         QueueConsumer middle = enter(5);
         QueueConsumer middleToo = enter(5);
         QueueConsumer low = enter(1);
-        assertThat(roundRobin.ranks()).isEqualTo(3);
 
+        RoundRobin.Rank five = middle.rank;
         roundRobin.exit(middle);
-        assertThat(roundRobin.ranks()).isEqualTo(3);
+        QueueConsumer third = enter(5);
+        assertThat(third.rank).isSameAs(five);
+        roundRobin.exit(third);
         roundRobin.exit(middleToo);
-        assertThat(roundRobin.ranks()).isEqualTo(2);
         assertThat(roundRobin.first()).isSameAs(high);
         roundRobin.exit(high);
         assertThat(roundRobin.first()).isSameAs(low);
         roundRobin.exit(low);
 
-        assertThat(roundRobin.ranks()).isZero();
         assertThat(roundRobin.first()).isNull();
+        assertThat(enter(5).rank).isNotSameAs(five);
     }
 
     @Test

@@ -149,7 +149,7 @@ class SingleActiveConsumerTest {
     @Test
     void nobodyCanHaveTheQueueForItself() {
         assertThat(test.tryToConsume("c1", true)).isEqualTo(ConsumeOutcome.EXCLUSIVE_USE);
-        assertThat(test.queue.consumers()).isZero();
+        assertThat(test.queue.figures().consumers()).isZero();
     }
 
     @Test

@@ -26,7 +26,7 @@ class WaitingDeadLettersTest {
                 .containsExactlyElementsOf(Arrays.stream(bodies(count))
                         .map(body -> body + " " + reason)
                         .toList());
-        assertThat(test.queue.dead()).isZero();
+        assertThat(test.queue.figures().dead()).isZero();
     }
 
     @Test
@@ -40,8 +40,8 @@ class WaitingDeadLettersTest {
             assertThat(test.queue.ready()).isLessThanOrEqualTo(5);
         }
         test.queue.pageOut(0);
-        assertThat(test.queue.heldMessages()).isZero();
-        assertThat(test.queue.dead()).isEqualTo(45);
+        assertThat(test.queue.statistics().heldMessages()).isZero();
+        assertThat(test.queue.figures().dead()).isEqualTo(45);
 
         test.output.hasCredit = true;
         test.pass(0);
@@ -56,7 +56,7 @@ class WaitingDeadLettersTest {
         test.output.deadEntries.forEach(entry -> test.queue.deadLetterFailed(entry, test.now));
         test.output.deadLetters.clear();
         test.queue.pageOut(0);
-        assertThat(test.queue.heldMessages()).isZero();
+        assertThat(test.queue.statistics().heldMessages()).isZero();
 
         test.pass(DeadLettering.RETRY_MILLIS);
         requireSentInOrder(test, 20, "expired");

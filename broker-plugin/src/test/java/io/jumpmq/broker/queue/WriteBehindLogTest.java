@@ -75,6 +75,11 @@ class WriteBehindLogTest {
     private PublishTicket ticket(String body, int unconfirmed) {
         return new PublishTicket() {
             @Override
+            public void abandoned() {
+                throw new AssertionError("the queue was not abandoned");
+            }
+
+            @Override
             public void accepted() {
                 assertThat(safe.contains(body))
                         .as("%s is safe when it is confirmed", body)

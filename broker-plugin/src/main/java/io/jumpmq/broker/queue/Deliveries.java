@@ -1,0 +1,214 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.message.MessageHeader;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Hands a queue's ready messages to consumers and gets, and keeps them until they are settled. */
+final class Deliveries {
+    private final Backlog ready;
+    private final BacklogHead head;
+    private final UnackedMessages unacked;
+    private final Consumers consumers;
+    private final DeadLettering deadLetters;
+    private final QueueStorage storage;
+    private final QueueCounters counters;
+
+    Deliveries(
+            Backlog ready,
+            BacklogHead head,
+            UnackedMessages unacked,
+            Consumers consumers,
+            DeadLettering deadLetters,
+            QueueStorage storage,
+            QueueCounters counters) {
+        this.ready = ready;
+        this.head = head;
+        this.unacked = unacked;
+        this.consumers = consumers;
+        this.deadLetters = deadLetters;
+        this.storage = storage;
+        this.counters = counters;
+    }
+
+    // Handing out.
+
+    /** Delivers until no message is ready, or no consumer can take the next one. */
+    void deliverReady(long nowMillis) {
+        boolean hasDelivered = false;
+        for (QueueEntry next = head.next(nowMillis); next != null; next = head.next(nowMillis)) {
+            QueueConsumer consumer = consumers.next(next);
+            if (consumer == null) {
+                break;
+            }
+            deliver(consumer, ready.take());
+            hasDelivered = true;
+        }
+        readAhead(hasDelivered);
+        consumers.endDrains(ready.next().isHeadComing());
+    }
+
+    void readAhead(boolean hasDelivered) {
+        if (consumers.count() > 0) {
+            head.readAhead(hasDelivered);
+        }
+    }
+
+    /** Delivers a message that is not in the backlog. */
+    void deliver(QueueConsumer consumer, QueueEntry entry) {
+        consumer.windowBytes -= entry.message().footprint();
+        if (consumer.needsCredit) {
+            consumer.credit--;
+        }
+        if (consumer.noAck()) {
+            counters.deliveredNoAck++;
+        } else {
+            counters.delivered++;
+        }
+        Delivery delivery = handOut(entry, consumer, consumer.noAck());
+        consumers.served(consumer);
+        consumer.endpoint().deliver(consumer, delivery);
+    }
+
+    @Nullable Delivery get(boolean noAck, long nowMillis) {
+        if (head.next(nowMillis) == null) {
+            counters.getEmpty++;
+            return null;
+        } else if (noAck) {
+            counters.gotNoAck++;
+        } else {
+            counters.got++;
+        }
+        return handOut(ready.take(), null, noAck);
+    }
+
+    private Delivery handOut(QueueEntry entry, @Nullable QueueConsumer consumer, boolean noAck) {
+        if (entry.redelivered()) {
+            counters.redelivered++;
+        }
+        ready.markSeen(entry);
+        int attempt = 0;
+        if (noAck) {
+            storage.consumed(entry);
+        } else {
+            attempt = hold(entry, consumer);
+        }
+        return new Delivery(entry.message(), entry.position(), attempt, entry.acquiredCount, entry.deliveryCount);
+    }
+
+    /** Keeps an entry until it is settled, and returns the attempt. The consumer is null if it counts against no prefetch limit. */
+    private int hold(QueueEntry entry, @Nullable QueueConsumer consumer) {
+        attach(entry, consumer);
+        storage.countHeaders(entry);
+        return unacked.add(entry);
+    }
+
+    private static void attach(QueueEntry entry, @Nullable QueueConsumer consumer) {
+        entry.consumer = consumer;
+        if (consumer != null) {
+            consumer.unacknowledged++;
+        }
+    }
+
+    /** Frees the entry's prefetch slot. */
+    private void detach(QueueEntry entry) {
+        QueueConsumer consumer = entry.consumer;
+        if (consumer != null) {
+            consumer.unacknowledged--;
+            entry.consumer = null;
+        }
+        consumers.resume(consumer);
+    }
+
+    // Claims.
+
+    /** See {@link MessageQueue#claim}. */
+    int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer) {
+        QueueEntry entry = ready.remove(stored);
+        return entry == null ? Resumed.REFUSED : hold(entry, consumer);
+    }
+
+    /** See {@link MessageQueue#keep}. */
+    int keep(Delivery delivery, @Nullable QueueConsumer consumer) {
+        QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
+        if (entry == null) {
+            return Resumed.REFUSED;
+        } else if (entry.consumer == consumer) {
+            return unacked.add(entry);
+        }
+        detach(entry);
+        return hold(entry, consumer);
+    }
+
+    // Settling. A delivery that is not outstanding is ignored.
+
+    void acknowledge(Delivery delivery, long nowMillis) {
+        QueueEntry entry = take(delivery);
+        if (entry != null) {
+            counters.acknowledged++;
+            storage.consumed(entry);
+            deliverReady(nowMillis);
+        }
+    }
+
+    void defer(Delivery delivery, long nowMillis) {
+        QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
+        if (entry != null) {
+            detach(entry);
+            deliverReady(nowMillis);
+        }
+    }
+
+    /** The first in the queue dies first. */
+    void reject(List<Delivery> deliveries, long nowMillis) {
+        for (Delivery delivery : deliveries.stream()
+                .sorted(Comparator.comparingLong(Delivery::position))
+                .toList()) {
+            QueueEntry entry = take(delivery);
+            if (entry != null) {
+                deadLetters.die(entry, DeathReason.REJECTED);
+                deliverReady(nowMillis);
+            }
+        }
+    }
+
+    /**
+     * Puts messages back in their places, and delivers only once all are there.
+     *
+     * @param failed whether the deliveries count towards the limit
+     */
+    void requeue(List<Delivery> deliveries, boolean failed, long deliveryLimit, long nowMillis) {
+        for (Delivery delivery : deliveries) {
+            QueueEntry entry = take(delivery);
+            if (entry == null) {
+                continue;
+            }
+            entry.acquiredCount++;
+            entry.deliveryCount += failed ? 1 : 0;
+            if (entry.deliveryCount > deliveryLimit) {
+                deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);
+            } else {
+                ready.restore(entry);
+                storage.requeued(entry, failed);
+            }
+        }
+        head.dropOverflow();
+        deliverReady(nowMillis);
+    }
+
+    void annotate(Delivery delivery, MessageHeader header) {
+        QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
+        if (entry != null) {
+            storage.annotate(entry, header);
+        }
+    }
+
+    private @Nullable QueueEntry take(Delivery delivery) {
+        QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
+        if (entry != null) {
+            detach(entry);
+        }
+        return entry;
+    }
+}

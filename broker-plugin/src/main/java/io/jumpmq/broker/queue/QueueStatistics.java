@@ -1,0 +1,87 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.message.Message;
+
+/** Counts a queue's messages and their memory. Current on the queue's loop, a moment old on any other thread. */
+public final class QueueStatistics {
+    /** The memory that the log's index needs for a paged-out message. */
+    private static final int INDEX_BYTES = 16;
+
+    private final Backlog ready;
+    private final UnackedMessages unacked;
+    private final Consumers consumers;
+    private final DeadLettering deadLetters;
+    private final QueueStorage storage;
+    private final QueueCounters counters;
+
+    QueueStatistics(
+            Backlog ready,
+            UnackedMessages unacked,
+            Consumers consumers,
+            DeadLettering deadLetters,
+            QueueStorage storage,
+            QueueCounters counters) {
+        this.ready = ready;
+        this.unacked = unacked;
+        this.consumers = consumers;
+        this.deadLetters = deadLetters;
+        this.storage = storage;
+        this.counters = counters;
+    }
+
+    /** Ready, unacknowledged and dead messages. */
+    public long messages() {
+        return (long) ready.count() + unacked.count() + deadLetters.count();
+    }
+
+    /** How many of them are in memory. */
+    int heldMessages() {
+        return (int) (messages() - storage.pagedOut.count);
+    }
+
+    /** The size of their bodies. */
+    long heldBytes() {
+        return ready.bytes() + unacked.bytes() + deadLetters.bytes() - storage.pagedOut.bytes;
+    }
+
+    /** The size of the ready messages' bodies. */
+    public long readyBytes() {
+        return ready.bytes();
+    }
+
+    /** All memory that the queue's messages take, with their places in the log's index and reservations for loads. */
+    public long footprint() {
+        return (long) heldMessages() * Message.OVERHEAD_BYTES
+                + heldBytes()
+                + storage.headerBytes()
+                + (long) storage.pagedOut.count * INDEX_BYTES
+                + deadLetters.indexBytes()
+                + storage.reservedBytes();
+    }
+
+    QueueFigures figures() {
+        QueueConsumer active = consumers.active();
+        return new QueueFigures(
+                ready.count(),
+                ready.bytes(),
+                unacked.count(),
+                unacked.bytes(),
+                storage.pagedOut.count,
+                deadLetters.count(),
+                deadLetters.bytes(),
+                heldBytes(),
+                storage.persistent.count,
+                storage.persistent.bytes,
+                ready.isStopped(),
+                consumers.count(),
+                active == null ? null : active.tag(),
+                counters);
+    }
+
+    /** On the queue's loop. The head's timestamp is unknown while it is paged out. */
+    QueueStat stat(long nextPosition) {
+        QueueEntry head = ready.head();
+        Long timestamp = head == null ? null : head.message().header().timestamp();
+        return new QueueStat(ready.count(), deadLetters.count(), consumers.count(), timestamp, nextPosition);
+    }
+}

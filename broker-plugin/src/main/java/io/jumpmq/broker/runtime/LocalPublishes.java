@@ -1,0 +1,126 @@
+package io.jumpmq.broker.runtime;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.NumberedPublish;
+import io.jumpmq.broker.queue.Publication;
+import io.jumpmq.broker.queue.PublishOutcome;
+import io.jumpmq.broker.queue.PublishTicket;
+import io.jumpmq.broker.queue.Stamp;
+import io.jumpmq.metrics.DropReason;
+
+/** Feeds publishes to a local queue, and answers those that it cannot take or has had before. On the queue's loop. */
+final class LocalPublishes {
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final QueueMailbox mailbox;
+    private final MessageQueue core;
+    private final QueueDeletion deletion;
+    private final Stamps stamps;
+    private final SafetyWaits safety;
+
+    final Receiver<Message> unconfirmed = this::publish;
+    final Receiver<Publication> confirmed = this::publish;
+    final Receiver<NumberedPublish> numbered = this::publish;
+
+    LocalPublishes(
+            QueueContext context,
+            QueueRecord queue,
+            Loop loop,
+            QueueMailbox mailbox,
+            MessageQueue core,
+            QueueDeletion deletion,
+            Stamps stamps,
+            SafetyWaits safety) {
+        this.context = context;
+        this.queue = queue;
+        this.loop = loop;
+        this.mailbox = mailbox;
+        this.core = core;
+        this.deletion = deletion;
+        this.stamps = stamps;
+        this.safety = safety;
+    }
+
+    private void publish(Message message) {
+        if (!mailbox.isOpen()) {
+            mailbox.run(() -> publish(message), this::drop, message.footprint());
+        } else if (deletion.isOpen()) {
+            core.publish(message, null, loop.nowMillis());
+            mailbox.worked();
+        } else {
+            drop();
+        }
+    }
+
+    private void publish(Publication publication) {
+        if (!mailbox.isOpen()) {
+            mailbox.run(() -> publish(publication), () -> turnAway(publication), publication.footprint());
+        } else if (deletion.isOpen()) {
+            core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
+            mailbox.worked();
+        } else {
+            turnAway(publication);
+        }
+    }
+
+    private void publish(NumberedPublish publish) {
+        Publication publication = publish.publication();
+        Stamps.History history = stamps.of(publish.origin());
+        if (!mailbox.isOpen()) {
+            mailbox.run(() -> publish(publish), () -> turnAway(publication), publish.footprint());
+        } else if (history == null || !deletion.isOpen()) {
+            stamps.forget(publish.origin()); // If its next publish were taken, this one would count as consumed.
+            turnAway(publication);
+        } else if (history.isNew(publish.number())) {
+            Stamp stamp = history.next(publish.number());
+            if (!core.publish(
+                    publication.message(), stamp, publish.resent(), new Ticket(publication, loop), loop.nowMillis())) {
+                history.refuseLast();
+            }
+            mailbox.worked();
+        } else if (history.wasTaken(publish.number())) {
+            safety.add(
+                    () -> publication.answer(loop, PublishOutcome.ACCEPTED),
+                    () -> publication.answer(loop, PublishOutcome.UNKNOWN));
+        } else {
+            publication.answer(loop, PublishOutcome.REFUSED);
+        }
+    }
+
+    private void drop() {
+        context.counters()
+                .drops()
+                .count(queue.isDeleted() ? DropReason.QUEUE_DELETED : DropReason.UNREACHABLE, queue, 1);
+    }
+
+    private void turnAway(Publication publication) {
+        publication.answer(loop, queue.isDeleted() ? PublishOutcome.DELETED : PublishOutcome.UNREACHABLE);
+    }
+
+    private record Ticket(Publication publication, Loop loop) implements PublishTicket {
+        @Override
+        public void accepted() {
+            publication.answer(loop, PublishOutcome.ACCEPTED);
+        }
+
+        @Override
+        public void refused() {
+            publication.answer(loop, PublishOutcome.REFUSED);
+        }
+
+        @Override
+        public void abandoned() {
+            publication.answer(loop, PublishOutcome.UNKNOWN);
+        }
+
+        @Override
+        public int unconfirmed() {
+            return publication.unconfirmed();
+        }
+    }
+}

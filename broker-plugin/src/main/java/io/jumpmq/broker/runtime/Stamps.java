@@ -1,0 +1,102 @@
+package io.jumpmq.broker.runtime;
+
+import io.jumpmq.broker.queue.Origin;
+import io.jumpmq.broker.queue.Stamp;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * A leader's last {@link Stamp} of each origin, by which it recognizes publishes that are sent again. On the queue's loop.
+ *
+ * <p>It remembers one origin for each loop of each node, and {@value #MAX_ORIGINS} in all. Forgetting one is safe: its publishes are
+ * unreachable until it resumes, and then the log has its stamps.
+ */
+final class Stamps {
+    static final int MAX_ORIGINS = 4096;
+
+    /** What a leader knows of one origin's publishes. */
+    static final class History {
+        private final Origin origin;
+        private long highest;
+        private long refused;
+
+        /** The numbers that the log held at the origin's last resumption; kept only while a resend may need them. */
+        private @Nullable Roaring64NavigableMap live;
+
+        History(Origin origin) {
+            this.origin = origin;
+        }
+
+        /** Takes note of a live message in the log. */
+        void read(@Nullable Stamp stamp) {
+            if (stamp != null && stamp.origin() == origin.id()) {
+                highest = Math.max(highest, stamp.number());
+                refused = Math.max(refused, stamp.refused());
+                live = live == null ? new Roaring64NavigableMap() : live;
+                live.addLong(stamp.number());
+            }
+        }
+
+        /** Whether the queue has yet to take or refuse this publish. */
+        boolean isNew(long number) {
+            return number > highest;
+        }
+
+        /** Whether a publish that is not new is in the queue, or has left it for good. If not, it may have been refused. */
+        boolean wasTaken(long number) {
+            return number > refused || (live != null && live.contains(number));
+        }
+
+        /** The stamp for a new publish. */
+        Stamp next(long number) {
+            highest = number;
+            live = null; // Resends come in order, so they are over.
+            return new Stamp(origin.id(), number, refused);
+        }
+
+        /** The queue has refused the last publish. */
+        void refuseLast() {
+            refused = highest;
+        }
+    }
+
+    /** By origin, in the order of their last resumptions. */
+    private final Map<Long, History> histories = new LinkedHashMap<>(0);
+
+    /** Null if the origin has not resumed. */
+    @Nullable History of(long origin) {
+        return histories.get(origin);
+    }
+
+    /** Makes an origin resume before its next publish. */
+    void forget(long origin) {
+        histories.remove(origin);
+    }
+
+    /** Whether only the log can tell what became of an origin's publishes. */
+    boolean needsLog(Origin origin) {
+        History known = histories.get(origin.id());
+        return known == null || known.refused > 0;
+    }
+
+    /** An origin resumes, with what the log has of it. */
+    void resume(History read) {
+        Origin origin = read.origin;
+        History known = histories.remove(origin.id());
+        if (known != null) {
+            read.highest = Math.max(read.highest, known.highest);
+            read.refused = Math.max(read.refused, known.refused);
+        }
+        read.live = read.refused == 0 ? null : read.live;
+        histories
+                .values()
+                .removeIf(other -> other.origin.loop() == origin.loop()
+                        && other.origin.node().equals(origin.node()));
+        if (histories.size() >= MAX_ORIGINS) {
+            histories.remove(histories.keySet().iterator().next());
+        }
+        histories.put(origin.id(), read);
+    }
+}
