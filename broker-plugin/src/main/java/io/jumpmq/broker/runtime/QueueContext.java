@@ -7,7 +7,7 @@ import io.jumpmq.broker.node.Incarnation;
 import java.util.List;
 
 /** What the running queues of one node share. */
-record QueueContext(
+public record QueueContext(
         Incarnation incarnation,
         List<Loop> loops,
         CatalogActor commands,

@@ -15,6 +15,9 @@ public interface QueuePlacement {
     /** All run here. */
     QueuePlacement HERE = new QueuePlacement() {};
 
+    /** Gives it the parts of the node, once, before any queue is placed. */
+    default void attach(QueueContext node) {}
+
     /** The port of a new queue, for its whole life. */
     default QueuePort place(QueueRecord queue, QueueRegistry here) {
         return here.run(queue);
@@ -26,6 +29,16 @@ public interface QueuePlacement {
     /** A queue is gone. */
     default void deleted(QueueRecord queue, QueueRegistry here) {
         here.discard(queue);
+    }
+
+    /** The state of replication. Any thread. */
+    default ReplicationStatus replication() {
+        return ReplicationStatus.NONE;
+    }
+
+    /** How many publishes this node has sent again after it lost a leader or a lane. Any thread. */
+    default long resentPublishes() {
+        return 0;
     }
 
     /** Where its broker and it count dropped messages. Asked once. */

@@ -51,6 +51,7 @@ public final class QueueRegistry {
         this.placement = placement;
         this.writeBehinds = loops.stream().map(WriteBehind::new).toList();
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
+        placement.attach(context);
     }
 
     // Catalog changes, on the catalog's loop.

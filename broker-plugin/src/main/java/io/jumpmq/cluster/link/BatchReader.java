@@ -8,9 +8,16 @@ import io.netty.buffer.Unpooled;
 public final class BatchReader {
     private final Fragments fragments = new Fragments(Integer.MAX_VALUE);
     private final Incarnation self;
+    private final boolean hasChecksums;
     private long lastSequence;
 
+    /** A reader for batches without checksums. */
     public BatchReader(Incarnation self) {
+        this(self, false);
+    }
+
+    public BatchReader(Incarnation self, boolean hasChecksums) {
+        this.hasChecksums = hasChecksums;
         this.self = self;
     }
 
@@ -28,6 +35,11 @@ public final class BatchReader {
         if (sequence != ++lastSequence) {
             throw new IllegalStateException("expected batch " + lastSequence + ", got " + sequence);
         }
-        return batch;
+        if (!hasChecksums) {
+            return batch;
+        }
+        ByteBuf records = batch.readSlice(batch.readableBytes() - Integer.BYTES);
+        Wire.require(batch.readInt() == BatchWriter.checksum(records, 0, records.readableBytes()), "wrong checksum");
+        return records;
     }
 }

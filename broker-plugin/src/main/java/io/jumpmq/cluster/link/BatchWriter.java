@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ public class BatchWriter {
     private static final int FIRST_BYTES = 1 << 10;
 
     private final Loop loop;
+    private final boolean hasChecksums;
     private final Runnable last;
     private final Runnable turnEnd = this::onTurnEnd;
     private @Nullable Lane lane;
@@ -35,12 +37,19 @@ public class BatchWriter {
     /** A batch is much like those before it, and to have it grow copies it. */
     private int expectedBytes;
 
+    /** A writer of batches without checksums. */
+    public BatchWriter(Loop loop, Runnable last) {
+        this(loop, false, last);
+    }
+
     /**
      * One whose records wait until there is a {@linkplain #open lane}.
      *
+     * @param hasChecksums whether each batch ends with a CRC-32C of its records
      * @param last writes what gathers during a turn, when that ends
      */
-    public BatchWriter(Loop loop, Runnable last) {
+    public BatchWriter(Loop loop, boolean hasChecksums, Runnable last) {
+        this.hasChecksums = hasChecksums;
         this.loop = loop;
         this.last = last;
     }
@@ -112,8 +121,18 @@ public class BatchWriter {
         expectedBytes = Math.min(BATCH_BYTES, Math.max(buffer.readableBytes(), expectedBytes / 2));
         buffer.setLong(Fragments.HEADER_BYTES, ++batches);
         buffer.setLong(Fragments.HEADER_BYTES + Long.BYTES, to.peer().number());
+        if (hasChecksums) {
+            int start = Fragments.HEADER_BYTES + HEADER_BYTES;
+            buffer.writeInt(checksum(buffer, start, buffer.writerIndex() - start));
+        }
         waiting.add(buffer);
         goOn();
+    }
+
+    static int checksum(ByteBuf buffer, int start, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(buffer.nioBuffer(start, length));
+        return (int) crc.getValue();
     }
 
     /** Sends what waits, as far as the lane can take it. */

@@ -10,6 +10,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.cluster.link.BatchReader;
+import io.jumpmq.cluster.link.BatchWriter;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
@@ -142,6 +143,24 @@ class OutboxTest {
         BatchReader inbox = new BatchReader(RECEIVER);
         assertThatThrownBy(() -> inbox.receive(sent.element())).hasMessageContaining("expected batch 1, got 2");
         lost.release();
+    }
+
+    @Test
+    void aChecksumExposesAFlippedBit() {
+        BatchWriter checked = new BatchWriter(loop, true, () -> {});
+        loop.run(() -> checked.open(new TestLane(RECEIVER, 9)));
+        for (int batch = 0; batch < 2; batch++) {
+            loop.run(() -> {
+                checked.begin().writeLong(42).writeZero(100);
+                checked.end();
+            });
+        }
+        BatchReader reader = new BatchReader(RECEIVER, true);
+
+        ByteBuf intact = reader.receive(sent.remove());
+        assertThat(intact.readableBytes()).isEqualTo(108);
+        assertThat(intact.readLong()).isEqualTo(42);
+        assertThatThrownBy(() -> reader.receive(sent.remove().setByte(50, 1))).hasMessage("wrong checksum");
     }
 
     @Test
