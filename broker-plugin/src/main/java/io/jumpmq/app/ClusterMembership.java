@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,6 +50,9 @@ final class ClusterMembership implements AutoCloseable {
 
     /** How long a stop waits for the deletion of its transient queues: long enough for an election. */
     private static final long RELEASE_MILLIS = 3_000;
+
+    /** How long a drain waits for the next queue to be handed over. A stop waits {@link #RELEASE_MILLIS}. */
+    private static final long DRAIN_MILLIS = 10_000;
 
     private final ClusterSettings settings;
     private final CompletableFuture<?> givenUp;
@@ -122,12 +126,15 @@ final class ClusterMembership implements AutoCloseable {
      * Takes part from now on: as the member that the node was, or as a new one. Returns when it has caught up; a member that reaches too
      * few others does not wait for long.
      */
-    void begin(Broker broker, ClientConnections connections, StartReport report) throws IOException {
+    void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report) throws IOException {
         begun.complete(null);
+        broker.commands().replicateQueues(settings.replication().groupSize());
         queues.serve(broker, self.name());
         RunningBroker.onLoop(catalogLoop, () -> {
             node.share(broker);
             node.watch(connections);
+            node.controller().growQueues(settings.replication().reconciles());
+            node.controller().drainWhile(() -> closed || isDrained.getAsBoolean());
         });
         ClusterFormation formation = new ClusterFormation(settings, node, report, givenUp);
         DiskRaftStore.Opened opened = store.openRaftStore(new EngineCodec());
@@ -252,7 +259,7 @@ final class ClusterMembership implements AutoCloseable {
 
     @SuppressWarnings("FutureReturnValueIgnored") // It is tried until it is done.
     private void release(Broker broker, CompletableFuture<?> released) {
-        broker.commands().releaseEarlierIncarnations().whenComplete((unused, failure) -> {
+        node.recordStart(broker, store.messages()).whenComplete((unused, failure) -> {
             if (failure == null) {
                 released.complete(null);
             } else if (!closed) {
@@ -270,13 +277,24 @@ final class ClusterMembership implements AutoCloseable {
         node.releaseTransientQueues()
                 .completeOnTimeout(null, RELEASE_MILLIS, TimeUnit.MILLISECONDS)
                 .join();
-        handOver();
+        handOver(RELEASE_MILLIS);
         RunningBroker.onLoop(catalogLoop, node::stop);
         links.close();
     }
 
-    /** Has another node lead if this one does, and waits a moment for that. */
+    /** Has other nodes take over the quorum queues and the catalog that this drained node leads, and waits for that. */
     void handOver() {
+        handOver(DRAIN_MILLIS);
+    }
+
+    private void handOver(long timeoutMillis) {
+        if (!node.awaitHandOver(timeoutMillis).join()) {
+            LOG.info("Some quorum queues were not handed over; they fail over when this node stops");
+        }
+        handOverCatalog();
+    }
+
+    private void handOverCatalog() {
         MemberState own = null;
         NodeId successor = null;
         for (MemberState member : node.admin().members()) {

@@ -42,7 +42,17 @@ record ClusterSettings(
         boolean pausesInMinority,
         boolean awaitsAll,
         boolean spreadsQueues,
-        ClusterTimeouts timeouts) {
+        ClusterTimeouts timeouts,
+        Replication replication) {
+    /**
+     * The settings of quorum queues.
+     *
+     * @param groupSize the replicas of a new queue whose arguments give no number
+     * @param reconciles whether queues with too few replicas get more
+     * @param catchUpBytesPerSecond the limit for copying to replicas that are out of sync
+     */
+    record Replication(int groupSize, boolean reconciles, long catchUpBytesPerSecond) {}
+
     private static final int DEFAULT_PORT = 25_672;
     private static final String LOCALHOST = "localhost";
     private static final String EVERYWHERE = "0.0.0.0";
@@ -107,7 +117,11 @@ record ClusterSettings(
                 pauses(settings),
                 settings.get(ClusterOptions.AWAIT).equals("all"),
                 spreads(settings),
-                timeouts(settings));
+                timeouts(settings),
+                new Replication(
+                        settings.get(ClusterOptions.GROUP_SIZE),
+                        settings.get(ClusterOptions.RECONCILIATION),
+                        settings.get(ClusterOptions.CATCH_UP_RATE)));
     }
 
     /** Returns null, and adds the problem, if this part of the settings is refused. */
@@ -220,7 +234,8 @@ record ClusterSettings(
                 pausesInMinority,
                 awaitsAll,
                 spreadsQueues,
-                timeouts);
+                timeouts,
+                replication);
     }
 
     /** The machine's name: the part of the node's behind the @, if it has one. Where nobody knows it, all nodes are on this machine. */

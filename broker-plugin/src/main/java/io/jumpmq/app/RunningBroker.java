@@ -369,7 +369,7 @@ final class RunningBroker implements AutoCloseable {
 
     private void begin(CompletableFuture<Throwable> defect, StartReport report) throws IOException {
         if (cluster != null) {
-            cluster.begin(node.broker(), server, report);
+            cluster.begin(node.broker(), server, node.availability()::isDrained, report);
             cluster.whenExcluded(defect::complete);
             return;
         }

@@ -363,8 +363,12 @@ final class CatalogReplica implements StateMachine {
         List<Change> changes = new ArrayList<>(machine.catalog().difference(snapshot));
         changes.removeIf(Change.LogApplied.class::isInstance);
         changes.add(new Change.LogApplied(index));
-        for (int from = 0; from < changes.size(); from += DIFFERENCE_CHANGES) {
-            if (!record(changes.subList(from, Math.min(from + DIFFERENCE_CHANGES, changes.size())))) {
+        for (int from = 0, to; from < changes.size(); from = to) {
+            to = Math.min(from + DIFFERENCE_CHANGES, changes.size());
+            if (to < changes.size() && changes.get(to) instanceof Change.Placement) {
+                to++; // If a queue's declaration came without it, the node that declared it would lead it.
+            }
+            if (!record(changes.subList(from, to))) {
                 stop("the disk is full: free disk space and restart the node");
                 return;
             }

@@ -13,6 +13,8 @@ import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.runtime.MessageStore;
+import io.jumpmq.cluster.control.Controller;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.value.AmqpException;
@@ -66,6 +68,7 @@ public final class ClusterNode {
     private final Introductions introductions;
     private final AddressBook addresses;
     private final Evictions evictions;
+    private final Controller controller;
     private final ClusterAdmin admin;
     private final CompletableFuture<Void> forgotten = new CompletableFuture<>();
     private @Nullable LocalOwners owners;
@@ -91,6 +94,7 @@ public final class ClusterNode {
         this.introductions = new Introductions(rpc, log, voting);
         this.addresses = new AddressBook(wiring.self, rpc, () -> log.catalog().cluster());
         this.evictions = new Evictions(loop, log, peers::isReachable, timeouts.exclusiveQueueMillis());
+        this.controller = new Controller(wiring.incarnation, loop, new ControllerHost(log, peers, status));
         this.admin = new ClusterAdmin(wiring, log, status, waits, voting, rpc);
     }
 
@@ -102,6 +106,11 @@ public final class ClusterNode {
     /** The cluster as operators see and change it. */
     public Cluster admin() {
         return admin;
+    }
+
+    /** The controller of replicated queues. On the catalog's loop. */
+    public Controller controller() {
+        return controller;
     }
 
     // How it begins. On the catalog's loop, when the broker has its catalog back.
@@ -175,6 +184,7 @@ public final class ClusterNode {
     private void leaderChanged() {
         log.leaderChanged();
         loop.atTurnEnd(status::updateView);
+        controller.changed();
     }
 
     private void begin(Function<CatalogReplica, Engine> engine) {
@@ -182,6 +192,31 @@ public final class ClusterNode {
         log.start(waits, engine);
         applied(log.appliedIndex());
         tick();
+        controller.start();
+    }
+
+    /**
+     * Records this node's start, which ends what its earlier incarnations left. Replicas that may have lost data leave their in-sync sets
+     * first, since the start lets them lead and follow. Any thread.
+     *
+     * @return completed when the node has caught up with the log; exceptionally if it has to be tried again
+     */
+    public CompletableFuture<?> recordStart(Broker broker, MessageStore store) {
+        if (!store.mayHaveLostData()) {
+            return broker.commands().releaseEarlierIncarnations();
+        }
+        CompletableFuture<?> renewed = log.catalog().cluster().replicates()
+                ? broker.commands().administer(List.of(new Command.RenewReplicas(self)))
+                : CompletableFuture.completedFuture(null);
+        return renewed.thenCompose(unused -> {
+            store.clearLostData();
+            return broker.commands().releaseEarlierIncarnations();
+        });
+    }
+
+    /** See {@link Controller#awaitHandOver}. Any thread. */
+    public CompletableFuture<Boolean> awaitHandOver(long timeoutMillis) {
+        return log.onLoop(() -> controller.awaitHandOver(timeoutMillis));
     }
 
     /**
@@ -202,6 +237,7 @@ public final class ClusterNode {
 
     /** Takes part no more, as the process ends. On the catalog's loop. */
     public void stop() {
+        controller.stop();
         log.stop();
         peers.close();
     }
@@ -235,6 +271,17 @@ public final class ClusterNode {
             status.updateView();
             waits.update();
             evictions.update();
+            controller.changed();
+            Engine engine = log.engine();
+            NodeId leader = log.leader();
+            if (engine != null && leader != null && !peers.isReachable(leader)) {
+                engine.leaderDisconnected();
+            }
+        }
+
+        @Override
+        public void heartbeat(Incarnation node, List<Incarnation> lost) {
+            controller.heard(node, lost);
         }
 
         @Override
@@ -303,6 +350,7 @@ public final class ClusterNode {
         }
         status.applied(index);
         waits.update();
+        controller.changed();
         if (owners != null) {
             owners.closeEvicted();
         }
@@ -338,10 +386,11 @@ public final class ClusterNode {
         return others;
     }
 
-    /** Records a new address, name, release or catalog version of this node. */
+    /** Records a new address, name, release or catalog version of this node; or raises a version that had to wait for a move. */
     private void updateOwnRecord(ClusterRecord cluster) {
         Member recorded = cluster.member(self);
-        boolean isOutdated = !wiring.self.equals(recorded) || cluster.versionOf(self) < ClusterRecord.CATALOG_VERSION;
+        boolean isOutdated = !wiring.self.equals(recorded) || cluster.versionOf(self) < ClusterRecord.CATALOG_VERSION
+                || log.catalog().isReplicationDue();
         if (recorded != null && isOutdated && status.view().hasQuorum()) {
             log.propose(new Command.AdmitMember(wiring.self, ClusterRecord.CATALOG_VERSION), true, outcome -> {
                 AmqpException failure = outcome.failure();

@@ -80,6 +80,7 @@ final class Engine implements RaftNodeExecutor, Transport {
     private final RaftNodeImpl node;
     private final EngineGuard guard;
     private CompletableFuture<?> transfer = CompletableFuture.completedFuture(null);
+    private long skippedMillis;
     private boolean lacksEntries;
     private boolean running;
     private boolean stopped;
@@ -194,6 +195,16 @@ final class Engine implements RaftNodeExecutor, Transport {
                 node.handle(accepted);
             }
         });
+    }
+
+    /**
+     * The connection to the leader is lost, so waiting for its heartbeats is of no use: the engine's clock skips that timeout. An election
+     * follows only if a majority has lost the leader, since the others refuse the pre-vote.
+     */
+    void leaderDisconnected() {
+        if (!node.isLeaderHeartbeatTimeoutElapsed()) {
+            skippedMillis += TimeUnit.SECONDS.toMillis(node.getConfig().getLeaderHeartbeatTimeoutSecs());
+        }
     }
 
     /** A follower whose disk is full hears its leader, and has the entries when there is room. */
@@ -416,7 +427,7 @@ final class Engine implements RaftNodeExecutor, Transport {
 
         @Override
         public long millis() {
-            return loop.nowMillis() * SPEED;
+            return loop.nowMillis() * SPEED + skippedMillis;
         }
 
         @Override

@@ -32,6 +32,7 @@ final class Peers {
     private static final int STATUS = 3;
     private static final int AWAIT = 4;
     private static final int FORGOTTEN = 5;
+    private static final int HEARTBEAT = 6;
 
     /** What others say. */
     interface Listener {
@@ -47,6 +48,9 @@ final class Peers {
 
         /** As of this entry of the log, this node is no member of the cluster: or not yet. */
         void forgotten(long index);
+
+        /** A node is running, and has lost these others. */
+        void heartbeat(Incarnation node, List<Incarnation> lost);
 
         /** A lane was opened or lost. */
         void reachabilityChanged();
@@ -142,6 +146,20 @@ final class Peers {
         send(node, Fragments.newMessage().writeByte(FORGOTTEN).writeLong(index));
     }
 
+    /** Only once the cluster replicates queues: older nodes do not know it. It is sent on a busy lane too. */
+    void heartbeat(NodeId to, List<Incarnation> lost) {
+        Lane lane = lane(to);
+        if (lane != null) {
+            ByteBuf out = Fragments.newMessage().writeByte(HEARTBEAT);
+            Wire.writeList(out, lost, (into, one) -> Wire.writeUuid(into, one.node().value()).writeLong(one.number()));
+            Fragments.send(lane, out);
+        }
+    }
+
+    private static Incarnation readIncarnation(ByteBuf in) {
+        return new Incarnation(NodeId.of(in.readLong(), in.readLong()), in.readLong());
+    }
+
     private void send(NodeId to, ByteBuf message) {
         Lane lane = lane(to);
         if (lane != null && lane.isWritable()) {
@@ -156,6 +174,7 @@ final class Peers {
             case STATUS -> listener.status(from, new Status(in.readLong(), Wire.readString(in), LoadCodec.read(in)));
             case AWAIT -> listener.awaits(from.node(), in.readLong());
             case FORGOTTEN -> listener.forgotten(in.readLong());
+            case HEARTBEAT -> listener.heartbeat(from, Wire.readList(in, Peers::readIncarnation));
             default -> throw new IllegalArgumentException("unknown message type");
         }
     }

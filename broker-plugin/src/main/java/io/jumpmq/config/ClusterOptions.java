@@ -68,6 +68,28 @@ public final class ClusterOptions {
                     + " partitioned, it closes the owning connections with reply code 320 when it rejoins. 0 or"
                     + " infinity disables this. The cluster leader's value applies, so set it on all nodes.");
 
+    public static final Option<Integer> GROUP_SIZE = new Option<>(
+            "quorum_queue.initial_cluster_size",
+            Kind.wholeNumber(1, Integer.MAX_VALUE),
+            3,
+            "How many replicas a quorum queue declared through this node gets, unless x-quorum-initial-group-size gives"
+                    + " a number. A queue has at most one replica per node.");
+
+    public static final Option<Boolean> RECONCILIATION = new Option<>(
+            "quorum_queue.continuous_membership_reconciliation.enabled",
+            Kind.truth(),
+            true,
+            "Whether a quorum queue with too few replicas gets more, for example after a node joins or is forgotten."
+                    + " No replica is dropped for being unreachable. The cluster leader's value applies, so set it on all"
+                    + " nodes.");
+
+    public static final Option<Long> CATCH_UP_RATE = new Option<>(
+            "cluster.catch_up_rate",
+            Kind.bytes(1_000_000, Long.MAX_VALUE),
+            100_000_000L,
+            "How many bytes per second this node sends to replicas that are catching up, moves included. The limit does"
+                    + " not apply while confirms wait for such a replica.");
+
     public static final Option<String> LEADER_LOCATOR = new Option<>(
             "queue_leader_locator",
             Kind.choice("client-local", "balanced"),
@@ -183,6 +205,9 @@ public final class ClusterOptions {
                 AWAIT,
                 PROPAGATION_TIMEOUT,
                 EXCLUSIVE_QUEUE_TIMEOUT,
+                GROUP_SIZE,
+                RECONCILIATION,
+                CATCH_UP_RATE,
                 LEADER_LOCATOR,
                 MASTER_LOCATOR,
                 CERTIFICATES,

@@ -157,6 +157,11 @@ final class ClusteredNode {
         links.pause(place, on);
     }
 
+    /** Begins or ends maintenance; {@link ClusterNode#awaitHandOver} tells when its leads are handed over. */
+    void drain(boolean on) {
+        running().drained = on;
+    }
+
     boolean isPaused() {
         return run != null && run.paused;
     }
@@ -193,6 +198,7 @@ final class ClusteredNode {
         final List<CompletableFuture<?>> owed = new ArrayList<>();
         boolean begun;
         boolean paused;
+        boolean drained;
 
         Run() throws IOException {
             NodeStorage opened = disks.open(simulation, flushEvery);
@@ -210,6 +216,7 @@ final class ClusteredNode {
 
         void begin(@Nullable Supplier<ClusteredNode> member) throws IOException {
             ClusterNode cluster = storage.cluster();
+            cluster.controller().drainWhile(() -> drained);
             Optional<RestoredRaftState> restored =
                     raftStore.open(SimulatedDisks.openRaftStore(storage.opened, new EngineCodec()));
             Loop loop = node.broker().commands().loop();
@@ -242,7 +249,7 @@ final class ClusteredNode {
 
         /** What its earlier lives left goes when the others agree. */
         private void release() {
-            later(node.broker().commands().releaseEarlierIncarnations(), () -> begun = true, this::release);
+            later(storage.cluster().recordStart(node.broker(), storage.messages()), () -> begun = true, this::release);
         }
 
         /** Does something when an answer has come, or something else soon when it was none. */

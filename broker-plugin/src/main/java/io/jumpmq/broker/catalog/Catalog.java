@@ -139,6 +139,11 @@ public final class Catalog {
         return replicas;
     }
 
+    /** Whether replication has only waited for a move that is over now; any member's admission then begins it. On the catalog's loop. */
+    public boolean isReplicationDue() {
+        return cluster.awaitsOnlyMoves() && !replicas.hasOldMoves();
+    }
+
     /** The members that have started at least once, by id. On the catalog's loop. */
     public List<NodeId> startedMembers() {
         return nodes.keySet().stream()

@@ -64,7 +64,7 @@ public final class CatalogActor implements CatalogLog.Machine {
 
     /** Sets how many replicas a quorum queue gets that is declared on this node, unless an argument gives a number. */
     public void replicateQueues(int size) {
-        groupSize = size;
+        groupSize = Math.min(size, ClusterRecord.MAX_MEMBERS);
     }
 
     /** Whether this node is cut off from its cluster, so that bindings may exist which it does not know. Any thread. */

@@ -151,8 +151,14 @@ public final class ClusterRecord {
         }
         Change.MemberPut put = new Change.MemberPut(member, command.catalogVersion());
         int known = Math.min(ceiling, versionsWithout(member.id()).reduce(command.catalogVersion(), Math::min));
-        boolean hasWaitedForMoves = version == NODE_LIFECYCLE && known > version && members.size() > 1;
-        return put.equals(members.get(member.id())) && !hasWaitedForMoves ? List.of() : raising(put, known);
+        boolean isDue = awaitsOnlyMoves() && known > version;
+        return put.equals(members.get(member.id())) && !isDue ? List.of() : raising(put, known);
+    }
+
+    /** Whether all members know replication, and it has not begun. A founder on its own still admits older nodes. */
+    boolean awaitsOnlyMoves() {
+        return version == NODE_LIFECYCLE
+                && members.values().stream().allMatch(member -> member.catalogVersion() >= REPLICATION);
     }
 
     List<Change> forget(NodeId node, int ceiling) {

@@ -1,0 +1,81 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.control.Controller;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connects the {@link Controller} to this node's log and peers, and logs what it reports. On the catalog's loop. */
+record ControllerHost(ClusterCatalogLog log, Peers peers, PeerStatus status) implements Controller.Host {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+
+    @Override
+    public Catalog catalog() {
+        return log.catalog();
+    }
+
+    @Override
+    public @Nullable NodeId leader() {
+        return log.leader();
+    }
+
+    @Override
+    public boolean isMajority(Predicate<NodeId> counts) {
+        Engine engine = log.engine();
+        return engine != null && engine.isRunning() && Voting.isMajority(engine.voters(), counts);
+    }
+
+    @Override
+    public boolean isConnected(NodeId node) {
+        return peers.isReachable(node);
+    }
+
+    @Override
+    public boolean followsLog() {
+        Engine engine = log.engine();
+        return engine != null && engine.isRunning() && !engine.lacksEntries();
+    }
+
+    @Override
+    public boolean hasDiskAlarm(NodeId node) {
+        return status.hasDiskAlarm(node);
+    }
+
+    @Override
+    public void sendHeartbeat(NodeId to, List<Incarnation> lost) {
+        peers.heartbeat(to, lost);
+    }
+
+    @Override
+    public void propose(Command command, Consumer<Boolean> answer) {
+        log.propose(command, false, outcome -> {
+            if (command instanceof Command.ReportReach report && outcome.changes().size() > 1) {
+                logFailover(report, outcome.changes().size() - 1);
+            }
+            answer.accept(outcome.failure() == null);
+        });
+    }
+
+    private void logFailover(Command.ReportReach report, int queues) {
+        LOG.info(
+                "Changed the leader or the in-sync replicas of {} queues. Nodes down: {}. Links down: {}",
+                queues,
+                report.down().stream().map(this::name).toList(),
+                report.cuts().stream()
+                        .map(cut -> name(cut.one()) + " to " + name(cut.other()))
+                        .toList());
+    }
+
+    private String name(NodeId node) {
+        Member member = catalog().cluster().member(node);
+        return member == null ? node.toString() : member.name();
+    }
+}

@@ -1,0 +1,119 @@
+package io.jumpmq.cluster.control;
+
+import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Tells from heartbeats which nodes are down, and which pairs of the others are cut off from each other. Each heartbeat names the nodes
+ * that its sender has lost, so a cut in either direction is seen from both ends. Every node keeps this state, so that a new controller
+ * need not wait for a timeout of its own.
+ *
+ * <p>Silence counts only while this node runs: its own pause says nothing about the others.
+ */
+final class FailureDetector {
+    static final long SILENCE_MILLIS = 2_000;
+
+    /** A longer gap between two calls is a stall of this process, and counts as no more than this. */
+    private static final long MAX_STEP_MILLIS = 500;
+
+    private static final class Peer {
+        final Incarnation incarnation;
+        boolean wasHeard;
+        boolean isDisconnected;
+        long silentMillis;
+        List<Incarnation> lost = List.of();
+
+        Peer(Incarnation incarnation) {
+            this.incarnation = incarnation;
+        }
+
+        boolean isLost() {
+            return isDisconnected || silentMillis >= SILENCE_MILLIS;
+        }
+    }
+
+    private final Incarnation self;
+    private final Map<NodeId, Peer> peers = new LinkedHashMap<>();
+    private long advancedMillis;
+
+    FailureDetector(Incarnation self) {
+        this.self = self;
+    }
+
+    /** Watches these incarnations from now on; one that is new starts without a history. */
+    void watch(Collection<Incarnation> others) {
+        peers.values().removeIf(peer -> !others.contains(peer.incarnation));
+        others.forEach(other -> peers.computeIfAbsent(other.node(), unused -> new Peer(other)));
+    }
+
+    /**
+     * Counts the time since the last call as silence.
+     *
+     * @param expectsAll false while the cluster has no leader: a node that was never heard may be waiting for one to record its start
+     */
+    void advance(long nowMillis, boolean expectsAll) {
+        long step = Math.min(nowMillis - advancedMillis, MAX_STEP_MILLIS);
+        advancedMillis = nowMillis;
+        for (Peer peer : peers.values()) {
+            peer.silentMillis += peer.wasHeard || expectsAll ? step : 0;
+        }
+    }
+
+    void heard(Incarnation from, List<Incarnation> lost) {
+        Peer peer = peers.get(from.node());
+        if (peer != null && peer.incarnation.equals(from)) {
+            peer.wasHeard = true;
+            peer.isDisconnected = false;
+            peer.silentMillis = 0;
+            peer.lost = lost;
+        }
+    }
+
+    /** There is no connection to this node. If there was one before, that needs no timeout. */
+    void disconnected(NodeId node) {
+        Peer peer = peers.get(node);
+        if (peer != null) {
+            peer.isDisconnected = peer.wasHeard;
+        }
+    }
+
+    /** The content of this node's heartbeat. */
+    List<Incarnation> lost() {
+        return peers.values().stream()
+                .filter(Peer::isLost)
+                .map(peer -> peer.incarnation)
+                .toList();
+    }
+
+    long silentMillis(NodeId node) {
+        Peer peer = peers.get(node);
+        return peer == null ? 0 : peer.silentMillis;
+    }
+
+    /** The agreed availability, corrected by what this node knows. A node that it has no evidence about stays as it is. */
+    NodeAvailability correct(NodeAvailability agreed) {
+        List<NodeId> down = new ArrayList<>();
+        List<Peer> up = new ArrayList<>();
+        List<NodeAvailability.Cut> cuts = new ArrayList<>();
+        for (Peer peer : peers.values()) {
+            NodeId node = peer.incarnation.node();
+            if (peer.isLost() || peer.lost.contains(self) || (!peer.wasHeard && !agreed.isUp(node))) {
+                down.add(node);
+                continue;
+            }
+            for (Peer other : up) {
+                if (peer.lost.contains(other.incarnation) || other.lost.contains(peer.incarnation)) {
+                    cuts.add(NodeAvailability.Cut.between(node, other.incarnation.node()));
+                }
+            }
+            up.add(peer);
+        }
+        return new NodeAvailability(agreed.version(), down, cuts, agreed.drained());
+    }
+}
