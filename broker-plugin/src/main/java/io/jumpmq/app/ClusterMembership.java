@@ -126,7 +126,8 @@ final class ClusterMembership implements AutoCloseable {
      * Takes part from now on: as the member that the node was, or as a new one. Returns when it has caught up; a member that reaches too
      * few others does not wait for long.
      */
-    void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report) throws IOException {
+    void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
+            throws IOException {
         begun.complete(null);
         broker.commands().replicateQueues(settings.replication().groupSize());
         queues.serve(broker, self.name());

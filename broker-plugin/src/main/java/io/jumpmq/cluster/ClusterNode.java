@@ -29,6 +29,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,6 +61,7 @@ public final class ClusterNode {
     private final int commitsPerSnapshot;
     private final Loop loop;
     private final NodeId self;
+    private final Rpc rpc;
     private final Peers peers;
     private final ClusterCatalogLog log;
     private final PeerStatus status;
@@ -84,7 +86,7 @@ public final class ClusterNode {
         this.commitsPerSnapshot = commitsPerSnapshot;
         this.loop = wiring.catalogLoop;
         this.self = wiring.self.id();
-        Rpc rpc = new Rpc(wiring.links, loop);
+        this.rpc = new Rpc(wiring.links, loop);
         this.peers = new Peers(self, wiring.links, loop, new Incoming());
         this.log =
                 new ClusterCatalogLog(loop, wiring.incarnation, wiring.recorder, peers, timeouts.propagationMillis());
@@ -106,6 +108,16 @@ public final class ClusterNode {
     /** The cluster as operators see and change it. */
     public Cluster admin() {
         return admin;
+    }
+
+    /** Requests between nodes, for parts that serve a subject of their own. */
+    public Rpc rpc() {
+        return rpc;
+    }
+
+    /** Calls a follower on the catalog's loop after each applied entry or snapshot, with its index. Before the node starts. */
+    public void follow(Consumer<Long> follower) {
+        log.follow(follower);
     }
 
     /** The controller of replicated queues. On the catalog's loop. */
@@ -389,7 +401,8 @@ public final class ClusterNode {
     /** Records a new address, name, release or catalog version of this node; or raises a version that had to wait for a move. */
     private void updateOwnRecord(ClusterRecord cluster) {
         Member recorded = cluster.member(self);
-        boolean isOutdated = !wiring.self.equals(recorded) || cluster.versionOf(self) < ClusterRecord.CATALOG_VERSION
+        boolean isOutdated = !wiring.self.equals(recorded)
+                || cluster.versionOf(self) < ClusterRecord.CATALOG_VERSION
                 || log.catalog().isReplicationDue();
         if (recorded != null && isOutdated && status.view().hasQuorum()) {
             log.propose(new Command.AdmitMember(wiring.self, ClusterRecord.CATALOG_VERSION), true, outcome -> {

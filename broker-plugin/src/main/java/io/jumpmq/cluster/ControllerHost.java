@@ -57,7 +57,8 @@ record ControllerHost(ClusterCatalogLog log, Peers peers, PeerStatus status) imp
     @Override
     public void propose(Command command, Consumer<Boolean> answer) {
         log.propose(command, false, outcome -> {
-            if (command instanceof Command.ReportReach report && outcome.changes().size() > 1) {
+            if (command instanceof Command.ReportReach report
+                    && outcome.changes().size() > 1) {
                 logFailover(report, outcome.changes().size() - 1);
             }
             answer.accept(outcome.failure() == null);

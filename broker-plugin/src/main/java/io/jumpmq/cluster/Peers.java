@@ -151,7 +151,10 @@ final class Peers {
         Lane lane = lane(to);
         if (lane != null) {
             ByteBuf out = Fragments.newMessage().writeByte(HEARTBEAT);
-            Wire.writeList(out, lost, (into, one) -> Wire.writeUuid(into, one.node().value()).writeLong(one.number()));
+            Wire.writeList(
+                    out,
+                    lost,
+                    (into, one) -> Wire.writeUuid(into, one.node().value()).writeLong(one.number()));
             Fragments.send(lane, out);
         }
     }

@@ -157,8 +157,12 @@ public final class ClusterRecord {
 
     /** Whether all members know replication, and it has not begun. A founder on its own still admits older nodes. */
     boolean awaitsOnlyMoves() {
-        return version == NODE_LIFECYCLE
-                && members.values().stream().allMatch(member -> member.catalogVersion() >= REPLICATION);
+        return version == NODE_LIFECYCLE && allKnow(REPLICATION);
+    }
+
+    /** Whether the software of every member knows a catalog version; true on a standalone node. */
+    public boolean allKnow(int catalogVersion) {
+        return members.values().stream().allMatch(member -> member.catalogVersion() >= catalogVersion);
     }
 
     List<Change> forget(NodeId node, int ceiling) {

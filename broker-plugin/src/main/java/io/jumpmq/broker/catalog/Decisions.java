@@ -39,7 +39,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> declareExchange(Command.DeclareExchange command) {
         requireAlive(command.connection());
-        return topology.declareExchange(vhost(command), command);
+        return topology.declareExchange(vhost(command), command, catalog.cluster());
     }
 
     @Override

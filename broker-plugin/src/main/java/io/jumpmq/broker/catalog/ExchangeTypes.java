@@ -1,5 +1,7 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.exchange.ModulusHashExchange;
+import io.jumpmq.broker.exchange.RandomExchange;
 import io.jumpmq.broker.exchange.WaitingRouter;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.plugin.Router;
@@ -27,6 +29,21 @@ final class ExchangeTypes {
     Router router(Change.ExchangeDeclared declared) {
         ExchangeType type = types.get(declared.type());
         return type == null ? new WaitingRouter() : type.create(Topology.wanted(declared));
+    }
+
+    /**
+     * Refuses a built-in type that a member of the cluster lacks, since that node refuses the declaration.
+     *
+     * @throws AmqpException PRECONDITION_FAILED until the last member is upgraded
+     */
+    static void requireKnown(ExchangeType type, ClusterRecord cluster) {
+        boolean isRecent = type instanceof ModulusHashExchange || type instanceof RandomExchange;
+        if (isRecent && !cluster.allKnow(ClusterRecord.REPLICATION)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "the exchange type '" + type.name()
+                            + "' is not supported by all nodes of the cluster: finish the upgrade first");
+        }
     }
 
     /**

@@ -27,7 +27,7 @@ final class Topology {
         this.types = types;
     }
 
-    List<Change> declareExchange(VirtualHost vhost, Command.DeclareExchange declare) {
+    List<Change> declareExchange(VirtualHost vhost, Command.DeclareExchange declare, ClusterRecord cluster) {
         ExchangeType type = types.require(declare.type());
         ExchangeRecord existing = vhost.exchange(declare.name());
         if (existing != null) {
@@ -38,6 +38,7 @@ final class Topology {
             Inequivalence.require(declare.arguments(), existing.arguments(), List.of("alternate-exchange"), existing);
             return List.of();
         }
+        ExchangeTypes.requireKnown(type, cluster);
         requireShort("exchange name", declare.name());
         if (declare.name().startsWith(RESERVED)) {
             throw new AmqpException(

@@ -138,7 +138,8 @@ public final class Controller {
                 .forEach(detector::disconnected);
         NodeAvailability agreed = host.catalog().cluster().availability();
         boolean drains = isDrained.getAsBoolean();
-        if (drains != agreed.isDrained(self.node()) && self.equals(host.catalog().incarnation(self.node()))) {
+        if (drains != agreed.isDrained(self.node())
+                && self.equals(host.catalog().incarnation(self.node()))) {
             propose(new Command.DrainNode(self.node(), drains));
         }
         if (self.node().equals(host.leader())) {

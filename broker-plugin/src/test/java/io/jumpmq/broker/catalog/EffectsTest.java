@@ -149,6 +149,7 @@ class EffectsTest {
     /** Policy keys for what a queue's rules do not tell. */
     private static final Map<String, String> OTHER_KEYS = Map.of(
             "alternate-exchange", "conformance.RoutingTest#*",
+            "target-group-size", "broker.catalog.ReplicaDecisionsTest#theLargerOfTargetArgumentAndPolicyCounts",
             "queue-leader-locator", "broker.catalog.QueueLocatorTest#*",
             "queue-master-locator", "broker.catalog.QueueLocatorTest#aPolicySpreadsThoseThatSayNothing");
 

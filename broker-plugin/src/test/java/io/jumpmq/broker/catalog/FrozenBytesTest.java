@@ -73,9 +73,10 @@ class FrozenBytesTest {
 
     @Test
     void truncatedBytesAreRejected() {
+        // The group size was added later, so a declaration is complete without it.
         COMMANDS.forEach(sample -> assertThat(readablePrefixes(sample, FrozenBytesTest::command))
                 .as(sample.fields())
-                .isEmpty());
+                .hasSize(sample.fields().endsWith("groupSize=5)") ? 1 : 0));
         for (Sample sample : CHANGES) {
             // The default queue type was added later, so a vhost's record is complete without it.
             boolean hasOptionalEnd = sample.fields().endsWith("defaultQueueType=quorum)");

@@ -327,6 +327,7 @@ class DecisionsTest {
         Set<Class<?>> all = new HashSet<>(List.of(Command.class.getPermittedSubclasses()));
         all.addAll(List.of(Command.InVirtualHost.class.getPermittedSubclasses()));
         all.remove(Command.InVirtualHost.class);
+        all.removeIf(Command.OfReplicas.class::isAssignableFrom); // ReplicaInvariantsTest generates those.
         assertThat(seen).as("kinds").isEqualTo(all);
     }
 

@@ -1,0 +1,113 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.node.ConnectionId;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.plugin.ExchangeType;
+import io.jumpmq.value.FieldTable;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.UUID;
+
+/** The catalog of a cluster whose nodes are numbered from 1, with one virtual host. */
+public final class ReplicatedCatalog {
+    static final String V = "/";
+
+    public final Catalog catalog = empty(CatalogObserver.NONE);
+
+    /** A cluster of nodes that know this catalog version. */
+    public ReplicatedCatalog(int nodes, int version) {
+        run(new Command.CreateVhost(V, "", Set.of()));
+        catalog.apply(new Change.ClusterFounded(new UUID(1, 1), node(1)));
+        catalog.apply(new Change.MemberPut(member(1), version));
+        start(1);
+        for (int number = 2; number <= nodes; number++) {
+            admit(number, version);
+            start(number);
+        }
+    }
+
+    public ReplicatedCatalog(int nodes) {
+        this(nodes, ClusterRecord.REPLICATION);
+    }
+
+    static Catalog empty(CatalogObserver observer) {
+        return new Catalog(ServiceLoader.load(ExchangeType.class), observer);
+    }
+
+    public static NodeId node(int number) {
+        return NodeId.of(0, number);
+    }
+
+    public static List<NodeId> nodes(int... numbers) {
+        return Arrays.stream(numbers).mapToObj(ReplicatedCatalog::node).toList();
+    }
+
+    static Member member(int number) {
+        return new Member(node(number), "n" + number, "localhost", number, "1");
+    }
+
+    public List<Change> run(Command command) {
+        List<Change> changes = catalog.decide(command);
+        catalog.applyAll(changes);
+        return changes;
+    }
+
+    public void admit(int number, int version) {
+        run(new Command.AdmitMember(member(number), version));
+    }
+
+    Incarnation next(int number) {
+        Incarnation before = catalog.incarnation(node(number));
+        return before == null ? new Incarnation(node(number), 1) : before.next(0);
+    }
+
+    public void start(int number) {
+        run(new Command.ReleaseNode(next(number)));
+    }
+
+    Command declaration(String name, int on, Map<String, ?> arguments) {
+        ConnectionId connection = new ConnectionId(catalog.incarnation(node(on)), 1);
+        return new Command.DeclareQueue(V, name, true, false, false, FieldTable.of(arguments), connection);
+    }
+
+    public void classic(String name, int on) {
+        run(declaration(name, on, Map.of()));
+    }
+
+    public void quorum(String name, int on) {
+        quorum(name, on, Map.of());
+    }
+
+    public void quorum(String name, int on, Map<String, ?> more) {
+        Map<String, Object> arguments = new HashMap<>(more);
+        arguments.put("x-queue-type", "quorum");
+        run(declaration(name, on, arguments));
+    }
+
+    public QueueRecord queue(String name) {
+        return catalog.requireVhost(V).requireQueue(name);
+    }
+
+    public ReplicaSet set(String name) {
+        return queue(name).replicas();
+    }
+
+    public List<Change> ask(String name, ReplicaRequest.Kind kind, int number) {
+        return run(new Command.ChangeReplicas(List.of(ReplicaRequest.of(queue(name), set(name), kind, node(number)))));
+    }
+
+    /** Exactly these nodes are down from now on. */
+    void down(int... numbers) {
+        report(nodes(numbers), List.of());
+    }
+
+    void report(List<NodeId> down, List<NodeAvailability.Cut> cuts) {
+        run(new Command.ReportReach(catalog.cluster().availability().version(), down, cuts));
+    }
+}

@@ -1,0 +1,98 @@
+package io.jumpmq.broker.catalog;
+
+import static io.jumpmq.broker.catalog.ClusterRecord.REPLICATION;
+import static io.jumpmq.broker.catalog.ReplicatedCatalog.V;
+import static io.jumpmq.broker.catalog.ReplicatedCatalog.node;
+import static io.jumpmq.broker.catalog.ReplicatedCatalog.nodes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.jumpmq.value.FieldTable;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Replication begins when the last member knows it. */
+class ReplicationUpgradeTest {
+    private final ReplicatedCatalog cluster = new ReplicatedCatalog(3, REPLICATION - 1);
+
+    private void upgrade(int... numbers) {
+        for (int number : numbers) {
+            cluster.start(number);
+            cluster.admit(number, REPLICATION);
+        }
+    }
+
+    @Test
+    void eachQuorumQueueBecomesAGroupOfOneOnItsNode() {
+        cluster.quorum("q", 2);
+        cluster.quorum("odd", 2, Map.of("x-quorum-initial-group-size", "five"));
+        cluster.classic("c", 2);
+        upgrade(1, 2);
+        assertThat(cluster.set("q")).isNull();
+        upgrade(3);
+        QueueSite site = new QueueSite(
+                cluster.catalog.incarnation(node(2)), cluster.queue("q").id());
+        assertThat(cluster.set("q")).isEqualTo(ReplicaSet.of(site, 3));
+        assertThat(cluster.queue("odd").targetReplicas()).isEqualTo(3);
+        assertThat(cluster.set("c")).isNull();
+    }
+
+    @Test
+    void forgettingTheLastOldNodeBeginsReplication() {
+        cluster.quorum("q", 1);
+        cluster.quorum("lost", 3);
+        upgrade(1, 2);
+        cluster.run(new Command.ForgetMember(node(3)));
+        assertThat(cluster.set("q").nodes()).isEqualTo(nodes(1));
+    }
+
+    @Test
+    void aFoundersQueuesGetReplicaSetsWhenASecondNodeJoins() {
+        ReplicatedCatalog founder = new ReplicatedCatalog(1);
+        founder.quorum("q", 1);
+        founder.admit(2, REPLICATION);
+        assertThat(founder.catalog.replicas().belowTarget()).containsExactly(founder.queue("q"));
+    }
+
+    @Test
+    void replicationWaitsForAnOldMove() {
+        cluster.quorum("q", 1);
+        cluster.run(new Command.MoveQueue(V, "q", node(2)));
+        long site = cluster.queue("q").site().id();
+        upgrade(1, 2, 3);
+        assertThat(cluster.catalog.cluster().replicates()).isFalse();
+        assertThat(cluster.catalog.isReplicationDue()).isFalse();
+        for (QueueMove.Step step : List.of(QueueMove.Step.HOLD, QueueMove.Step.END)) {
+            cluster.run(new Command.StepMove(V, "q", site, step, cluster.catalog.incarnation(node(1))));
+        }
+        assertThat(cluster.catalog.isReplicationDue()).isTrue();
+        cluster.admit(3, REPLICATION);
+        assertThat(cluster.set("q").replicas()).containsExactly(new Replica(node(2), site, 1));
+    }
+
+    @Test
+    void whatOldNodesDoNotKnowIsRefusedUntilTheyAreUpgraded() {
+        cluster.quorum("q", 1);
+        upgrade(1, 2);
+        List<Command> commands =
+                List.of(new Command.AddReplica(V, "q", node(2)), exchange("x-random"), exchange("x-modulus-hash"));
+        for (Command command : commands) {
+            assertThatThrownBy(() -> cluster.run(command)).hasMessageContaining("finish the upgrade first");
+        }
+        upgrade(3);
+        commands.forEach(command -> assertThat(cluster.run(command)).isNotEmpty());
+    }
+
+    private Command exchange(String type) {
+        return new Command.DeclareExchange(
+                V,
+                type,
+                type,
+                true,
+                false,
+                false,
+                FieldTable.EMPTY,
+                cluster.catalog.incarnation(node(1)).operator());
+    }
+}
