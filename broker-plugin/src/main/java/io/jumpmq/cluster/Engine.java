@@ -32,6 +32,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -59,6 +60,11 @@ final class Engine implements RaftNodeExecutor, Transport {
     /** What is sent to a follower at once, unless a single entry is larger. */
     private static final long MAX_APPEND_BYTES = 1 << 20;
 
+    /** After a lost connection to the leader: the time for the others to notice it too, and for one election. */
+    private static final long FIRST_STAND_MILLIS = 25;
+
+    private static final long NEXT_STAND_MILLIS = 250;
+
     static {
         // It asserts what does not always hold, and a node on which an assertion fails stays behind.
         Engine.class.getClassLoader().setPackageAssertionStatus("io.microraft", false);
@@ -81,6 +87,11 @@ final class Engine implements RaftNodeExecutor, Transport {
     private final EngineGuard guard;
     private CompletableFuture<?> transfer = CompletableFuture.completedFuture(null);
     private long skippedMillis;
+
+    /** The engine's periodic check of the leader. Only the run that was scheduled last takes place. */
+    private @Nullable Runnable heartbeatTask;
+
+    private long heartbeatRuns;
     private boolean lacksEntries;
     private boolean running;
     private boolean stopped;
@@ -199,12 +210,21 @@ final class Engine implements RaftNodeExecutor, Transport {
 
     /**
      * The connection to the leader is lost, so waiting for its heartbeats is of no use: the engine's clock skips that timeout. An election
-     * follows only if a majority has lost the leader, since the others refuse the pre-vote.
+     * follows only if a majority has lost the leader, since the others refuse the pre-vote. The voters notice the loss at the same
+     * moment, so they stand in the order of their ids, which avoids a split vote.
      */
     void leaderDisconnected() {
-        if (!node.isLeaderHeartbeatTimeoutElapsed()) {
-            skippedMillis += TimeUnit.SECONDS.toMillis(node.getConfig().getLeaderHeartbeatTimeoutSecs());
+        Runnable check = heartbeatTask;
+        NodeId leader = leader();
+        if (check == null || node.isLeaderHeartbeatTimeoutElapsed()) {
+            return;
         }
+        skippedMillis += TimeUnit.SECONDS.toMillis(node.getConfig().getLeaderHeartbeatTimeoutSecs());
+        UUID self = Voter.node(node.getLocalEndpoint()).value();
+        long before = voters().stream()
+                .filter(voter -> !voter.equals(leader) && voter.value().compareTo(self) < 0)
+                .count();
+        schedule(check, (FIRST_STAND_MILLIS + before * NEXT_STAND_MILLIS) * SPEED, TimeUnit.MILLISECONDS);
     }
 
     /** A follower whose disk is full hears its leader, and has the entries when there is room. */
@@ -350,13 +370,16 @@ final class Engine implements RaftNodeExecutor, Transport {
     @Override
     public void schedule(Runnable task, long delay, TimeUnit unit) {
         long millis = spread(task, unit.toMillis(delay)) / SPEED;
+        boolean isHeartbeat = task instanceof HeartbeatTask;
+        long run = isHeartbeat ? ++heartbeatRuns : 0;
+        heartbeatTask = isHeartbeat ? task : heartbeatTask;
         Runnable unlessStopped = () -> {
-            if (!stopped) {
+            if (!stopped && (!isHeartbeat || run == heartbeatRuns)) {
                 execute(task);
             }
         };
         // Followers that look at the same moment would all stand at once.
-        if (task instanceof HeartbeatTask && isLeader()) {
+        if (isHeartbeat && isLeader()) {
             loop.scheduleTick(unlessStopped, millis);
         } else {
             loop.schedule(unlessStopped, millis);
