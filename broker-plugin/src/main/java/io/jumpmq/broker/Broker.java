@@ -194,9 +194,8 @@ public final class Broker {
         }
 
         @Override
-        public QueuePort queuePlaced(QueueRecord queue) {
+        public void queuePlaced(QueueRecord queue) {
             queues.changed(queue);
-            return queue.port();
         }
 
         @Override

@@ -231,7 +231,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private @Nullable Outcome outcomeAtOnce(Batch batch) {
         for (int i = 0; i < batch.commands().size(); i++) {
             try { // An older node that cannot read an entry stops following the log.
-                catalog().cluster().requireSupported(batch.commands().get(i));
+                catalog().cluster().requireProposable(batch.commands().get(i));
                 UnlimitedDeliveries.requireKnown(
                         batch.commands().get(i), catalog().cluster());
             } catch (AmqpException e) {

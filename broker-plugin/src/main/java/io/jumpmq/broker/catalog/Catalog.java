@@ -93,7 +93,9 @@ public final class Catalog {
      * @throws AmqpException when it is refused
      */
     public List<Change> decide(Command command) {
-        cluster.requireSupported(command);
+        if (command instanceof Command.OfReplicas) {
+            cluster.requireReplication();
+        }
         List<Change> changes = command.accept(decisions);
         changes.forEach(ChangeCodec::require);
         return changes;

@@ -8,8 +8,8 @@ public interface CatalogObserver {
     /** A queue came to be. Answers where to reach it; null: nowhere. */
     @Nullable QueuePort queueDeclared(QueueRecord queue);
 
-    /** A queue has another home, or a move has come further. Answers where to reach it. */
-    @Nullable QueuePort queuePlaced(QueueRecord queue);
+    /** A queue has another home or other replicas. Its port stays the same. */
+    void queuePlaced(QueueRecord queue);
 
     /** A queue is gone; nothing is routed to it any more. */
     void queueDeleted(QueueRecord queue);
@@ -31,9 +31,7 @@ public interface CatalogObserver {
         }
 
         @Override
-        public @Nullable QueuePort queuePlaced(QueueRecord queue) {
-            return null;
-        }
+        public void queuePlaced(QueueRecord queue) {}
 
         @Override
         public void queueDeleted(QueueRecord queue) {}

@@ -69,7 +69,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         placement.sites().forEach(catalog::reserveQueueIds);
         if (!placements.isRedundant(placement)) {
             catalog.placed(queue, placement);
-            queue.attach(observer.queuePlaced(queue));
+            observer.queuePlaced(queue);
         }
     }
 

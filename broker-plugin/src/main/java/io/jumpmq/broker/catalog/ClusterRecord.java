@@ -183,17 +183,24 @@ public final class ClusterRecord {
     }
 
     /**
-     * Checks that all members can read and decide a command.
+     * Checks that all members can read a command and carry it out. Before replication begins, a move is still decided by the old rules,
+     * but only older nodes propose one.
      *
      * @throws AmqpException PRECONDITION_FAILED if it needs replication, and that has not begun
      */
-    public void requireSupported(Command command) {
-        if (command instanceof Command.OfReplicas && !replicates()) {
+    public void requireProposable(Command command) {
+        if (command instanceof Command.OfReplicas || command instanceof Command.MoveQueue) {
+            requireReplication();
+        }
+    }
+
+    void requireReplication() {
+        if (!replicates()) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     members.size() < 2
-                            ? "queues have no replicas: this node is not in a cluster with other nodes"
-                            : "not all nodes of the cluster support replicas: finish the upgrade first");
+                            ? "queues cannot be replicated or moved: this node is not in a cluster with other nodes"
+                            : "queues cannot be replicated or moved while older nodes are in the cluster: finish the upgrade first");
         }
     }
 

@@ -41,9 +41,7 @@ final class CatalogUnderTest implements CatalogObserver {
     }
 
     @Override
-    public @Nullable QueuePort queuePlaced(QueueRecord queue) {
-        return null;
-    }
+    public void queuePlaced(QueueRecord queue) {}
 
     @Override
     public @Nullable QueuePort queueDeclared(QueueRecord queue) {

@@ -260,13 +260,13 @@ class ReplicaInvariantsTest {
 
         @Override
         public QueuePort queueDeclared(QueueRecord queue) {
-            return queuePlaced(queue);
+            queuePlaced(queue);
+            return null;
         }
 
         @Override
-        public QueuePort queuePlaced(QueueRecord queue) {
+        public void queuePlaced(QueueRecord queue) {
             reported.computeIfAbsent(queue, unused -> new ArrayList<>()).add(queue.replicas());
-            return null;
         }
 
         @Override

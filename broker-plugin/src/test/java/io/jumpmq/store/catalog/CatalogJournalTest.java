@@ -113,9 +113,7 @@ class CatalogJournalTest {
         }
 
         @Override
-        public @Nullable QueuePort queuePlaced(QueueRecord queue) {
-            return null;
-        }
+        public void queuePlaced(QueueRecord queue) {}
 
         @Override
         public @Nullable QueuePort queueDeclared(QueueRecord queue) {
