@@ -56,7 +56,7 @@ public final class PublisherFlow {
     /** Published to congested homes since it last waited for them. */
     private long aheadBytes;
 
-    /** Queues of other nodes that it published to while their homes were busy, until that is over. */
+    /** Queues that it published to while they were busy, until that is over. */
     private final Set<QueuePort> congested = new LinkedHashSet<>();
 
     /** A complete message that waits for the alarms of its queues' nodes to end. */
@@ -144,9 +144,8 @@ public final class PublisherFlow {
         boolean isHere = queues.length == 0 || forwarder != null;
         for (QueuePort queue : queues) {
             throttled |= queue.isThrottled();
-            if (queue.isHere()) {
-                isHere = true;
-            } else if (isBusy(queue)) {
+            isHere |= queue.isHere();
+            if (isBusy(queue)) {
                 aheadBytes += message.footprint();
                 if (aheadBytes > MAX_AHEAD_BYTES) {
                     congested.add(queue);
@@ -157,8 +156,8 @@ public final class PublisherFlow {
         publishesHere |= isHere;
     }
 
-    private static boolean isBusy(QueuePort remote) {
-        return HomeCongestion.BUSY.equals(remote.congestion());
+    private static boolean isBusy(QueuePort queue) {
+        return HomeCongestion.BUSY.equals(queue.congestion());
     }
 
     /** How long it must not be read now, in milliseconds; its client is told when an alarm begins and ends. */

@@ -37,13 +37,14 @@ class QueueDoorTest {
 
     @Test
     void theseArePortsOfQueues() {
-        assertThat(implementations(QueuePort.class)).containsExactly("LocalQueue", "RemoteQueue", "UnreachableQueue");
+        assertThat(implementations(QueuePort.class))
+                .containsExactly("FailoverQueue", "LocalQueue", "RemoteQueue", "UnreachableQueue");
     }
 
     @Test
     void theseSubscribe() {
         assertThat(implementations(Subscriber.class))
-                .containsExactly("ChannelConsumer", "ConsumingLink", "HostedConsumer");
+                .containsExactly("Binding", "ChannelConsumer", "ConsumingLink", "HostedConsumer");
     }
 
     @Test

@@ -8,10 +8,8 @@ import io.jumpmq.broker.loop.Sized;
  * @param origin the {@link Origin#id}
  * @param number from 1, rising for each origin and queue; gaps are allowed
  * @param resent whether an earlier attempt may have reached a leader
- * @param awaited whether a client waits for the answer. If not, a classic queue may answer as soon as it has the message
  */
-public record NumberedPublish(long origin, long number, boolean resent, boolean awaited, Publication publication)
-        implements Sized {
+public record NumberedPublish(long origin, long number, boolean resent, Publication publication) implements Sized {
     @Override
     public int footprint() {
         return publication.footprint();

@@ -1,5 +1,8 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.metrics.DropReason;
+import org.jspecify.annotations.Nullable;
+
 /** What became of a message that was published, the best first. */
 public enum PublishOutcome {
     /** It is stored if it has to be. */
@@ -14,5 +17,16 @@ public enum PublishOutcome {
     /** A router sent it by a ring that has changed since; the queue does not have it. Only the router's forwarder sees this. */
     STALE,
     /** The link to a queue was lost before it answered: nobody can tell whether it has the message. */
-    UNKNOWN
+    UNKNOWN;
+
+    /** How the message is counted if its publisher does not learn of this outcome; null: it was not dropped. */
+    public @Nullable DropReason dropReason() {
+        return switch (this) {
+            case ACCEPTED -> null;
+            case DELETED -> DropReason.QUEUE_DELETED;
+            case REFUSED -> DropReason.MAXLEN;
+            case UNREACHABLE, STALE -> DropReason.UNREACHABLE;
+            case UNKNOWN -> DropReason.LINK_LOST;
+        };
+    }
 }

@@ -15,4 +15,9 @@ public record Resumed(long epoch, long nextPosition, List<Long> consumers, List<
 
     /** The claim is void because the queue no longer has the message. */
     public static final int GONE = -1;
+
+    /** Whether one of the {@link #attempts} grants its claim. */
+    public static boolean isGranted(int attempt) {
+        return attempt != REFUSED && attempt != GONE;
+    }
 }

@@ -152,13 +152,7 @@ public final class Publisher {
 
     /** Counts a message as dropped if a queue did not take it, for a publisher that will not learn of that. */
     public void countIfDropped(Publication publication, PublishOutcome outcome) {
-        DropReason reason = switch (outcome) {
-            case ACCEPTED -> null;
-            case DELETED -> DropReason.QUEUE_DELETED;
-            case REFUSED -> DropReason.MAXLEN;
-            case UNREACHABLE, STALE -> DropReason.UNREACHABLE;
-            case UNKNOWN -> DropReason.LINK_LOST;
-        };
+        DropReason reason = outcome.dropReason();
         if (reason != null) {
             Message message = publication.message();
             ExchangeRecord exchange = vhost.exchange(message.exchange());

@@ -3,30 +3,38 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSite;
+import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.runtime.QueueRegistry;
+import io.jumpmq.cluster.failover.FailoverQueue;
+import io.jumpmq.cluster.failover.Origins;
+import io.jumpmq.cluster.failover.Route;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The queues of a cluster, each of which runs on its home node: those of other nodes are reached over links, and so do others reach those that run here.
- * One that ended with an earlier incarnation of this node runs nowhere; the catalog lets go of it once the nodes have agreed that this
- * incarnation has begun.
+ * The queues of a cluster. Each has a {@link FailoverQueue} as its port, which this class keeps pointed at the leader that the catalog
+ * names: on this node, or behind a lane. It also serves this node's leaders to other nodes.
  */
 public final class ClusterQueues implements QueuePlacement {
     private final Incarnation self;
@@ -39,6 +47,11 @@ public final class ClusterQueues implements QueuePlacement {
 
     /** How many lanes each node has to here. */
     private final Map<NodeId, Integer> visitors = new ConcurrentHashMap<>();
+
+    private volatile @Nullable Parts parts;
+
+    /** What needs the parts of the node, which is built after its placement. */
+    private record Parts(Loop catalogLoop, Origins origins) {}
 
     /**
      * Those that a node sees.
@@ -60,9 +73,10 @@ public final class ClusterQueues implements QueuePlacement {
      * @param name what people call this node
      */
     public void serve(Broker broker, String name) {
+        List<VisitingOrigins> origins = loops.stream().map(VisitingOrigins::new).toList();
         links.serve(Links.Service.QUEUES, new LaneAcceptor(loops, (peer, loop) -> {
             visitors.merge(peer.node(), 1, Integer::sum);
-            return new QueueHost(broker, name, loop, formats, () -> left(peer.node()));
+            return new QueueHost(broker, name, loop, formats, origins.get(loop.index()), () -> left(peer.node()));
         }));
     }
 
@@ -81,19 +95,105 @@ public final class ClusterQueues implements QueuePlacement {
     }
 
     @Override
+    public void attach(QueueContext node) {
+        parts = new Parts(node.commands().loop(), new Origins(self, loops, node.memory(), drops));
+    }
+
+    private Parts parts() {
+        return Objects.requireNonNull(parts, "the broker has not attached its placement");
+    }
+
+    @Override
+    public long resentPublishes() {
+        return parts().origins.resentPublishes();
+    }
+
+    @Override
     public QueuePort place(QueueRecord queue, QueueRegistry here) {
         QueueSite site = queue.site();
+        if (queue.isRecoverable()
+                ? site.node().node().equals(self.node())
+                : site.node().equals(self)) {
+            here.run(queue);
+        }
+        FailoverQueue port = new FailoverQueue(queue, route(queue, here, null), parts().origins);
+        connect(queue, port, nodes(port.route()));
+        return port;
+    }
+
+    @Override
+    public void changed(QueueRecord queue, QueueRegistry here) {
+
+        FailoverQueue port = (FailoverQueue) queue.port();
+        Route before = port.route();
+        Route next = route(queue, here, before.leadsTo(queue.site()) ? before : null);
+        connect(queue, port, nodes(next));
+        port.follow(next);
+        if (!before.leadsTo(next.site())) {
+            closeRemote(before);
+        }
+    }
+
+    @Override
+    public void deleted(QueueRecord queue, QueueRegistry here) {
+        LeaderPort leader = here.localQueue(queue.site().id());
+        if (leader != null) {
+            here.remove(queue.site().id());
+            leader.deleted(parts().catalogLoop);
+        }
+        FailoverQueue port = (FailoverQueue) queue.port();
+        port.deleted(parts().catalogLoop);
+        closeRemote(port.route());
+        connect(queue, port, List.of());
+    }
+
+    /** @param before the previous route, if it led to the same replica */
+    private Route route(QueueRecord queue, QueueRegistry here, @Nullable Route before) {
+        QueueSite site = queue.site();
+        ReplicaSet set = queue.replicas();
         NodeId node = site.node().node();
         if (!node.equals(self.node())) {
-            Home home = home(node);
-            RemoteQueue remote = new RemoteQueue(queue, site.id(), home);
-            home.add(remote);
-            return remote;
+            return new Route(site, set, false, before != null ? before.leader() : remote(queue, home(node)));
         }
-        boolean isOver = !queue.isRecoverable() && !site.node().equals(self);
-        return isOver
-                ? new UnreachableQueue(queue.name(), () -> drops.count(DropReason.QUEUE_DELETED, queue, 1))
-                : here.run(queue);
+        DropReason reason = queue.isRecoverable() ? DropReason.UNREACHABLE : DropReason.QUEUE_DELETED;
+        LeaderPort absent = new UnreachableQueue(queue.name(), () -> drops.count(reason, queue, 1));
+        Supplier<LeaderPort> lookUp = () -> Objects.requireNonNullElse(here.localQueue(site.id()), absent);
+        if (set != null) {
+            return new Route(site, set, true, lookUp);
+        }
+        LeaderPort only = lookUp.get(); // Absent if it ended with an earlier incarnation of this node.
+        return new Route(site, null, only != absent, () -> only);
+    }
+
+    private static Supplier<LeaderPort> remote(QueueRecord queue, Home home) {
+        RemoteQueue remote = new RemoteQueue(queue, queue.site().id(), home);
+        home.add(remote);
+        return () -> remote;
+    }
+
+    private static void closeRemote(Route route) {
+        if (route.leader().get() instanceof RemoteQueue remote) {
+            remote.close();
+        }
+    }
+
+    private static List<NodeId> nodes(Route route) {
+        ReplicaSet set = route.replicas();
+        return set == null ? List.of(route.site().node().node()) : set.nodes();
+    }
+
+    /** Keeps lanes open to the other nodes among these, for this queue. */
+    private void connect(QueueRecord queue, FailoverQueue port, List<NodeId> nodes) {
+        homes.forEach((node, home) -> {
+            if (!nodes.contains(node)) {
+                home.removeReplica(queue.id());
+            }
+        });
+        for (NodeId node : nodes) {
+            if (!node.equals(self.node())) {
+                home(node).addReplica(queue.id(), port);
+            }
+        }
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.LinkFigures;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueueLag;
+import io.jumpmq.cluster.failover.FailoverQueue;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
@@ -31,6 +32,9 @@ final class Home {
 
     /** Its queues, by their ids. */
     private final Map<Long, RemoteQueue> queues = new ConcurrentHashMap<>();
+
+    /** The queues of which it has the leader or another replica, by their ids in the catalog. */
+    private final Map<Long, FailoverQueue> replicas = new ConcurrentHashMap<>();
 
     /** Consumers here, by their numbers, with their tags. */
     private final Map<Long, String> consumers = new ConcurrentHashMap<>();
@@ -76,7 +80,30 @@ final class Home {
     /** Adds a queue, and has all loops connect. */
     void add(RemoteQueue queue) {
         queues.put(queue.id(), queue);
+        connectAll();
+    }
+
+    /** The node has a replica of a queue. Lanes open before it leads, because a new leader waits only for connected nodes. */
+    void addReplica(long id, FailoverQueue queue) {
+        if (replicas.put(id, queue) == null) {
+            connectAll();
+        }
+    }
+
+    void removeReplica(long id) {
+        replicas.remove(id);
+    }
+
+    private void connectAll() {
         links.forEach(link -> link.loop().submit(connect, link));
+    }
+
+    void laneOpened() {
+        replicas.values().forEach(queue -> queue.laneOpened(node));
+    }
+
+    void laneLost(Loop loop) {
+        replicas.values().forEach(queue -> queue.laneLost(loop, node));
     }
 
     void remove(RemoteQueue queue) {
@@ -109,7 +136,7 @@ final class Home {
 
     /** Whether it has any queues. */
     boolean isUsed() {
-        return !queues.isEmpty();
+        return !queues.isEmpty() || !replicas.isEmpty();
     }
 
     /** The lane of a loop, on it; null: the home cannot be reached. */

@@ -9,10 +9,13 @@ import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.NumberedPublish;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueLag;
 import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Resumption;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
@@ -27,14 +30,18 @@ import io.netty.buffer.ByteBuf;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One lane to the home of queues, seen by those who use them: what was sent and not answered, who waits for what, who consumes. With the lane all of it
- * ends, and everybody is told that nobody knows more. Nothing is ever sent a second time.
+ * ends, and everybody is told that nobody knows more. The lane sends nothing a second time; a
+ * {@link FailoverQueue} may, over the next one.
  *
  * <p>Publishes are numbered in the order sent, deliveries in the order received: both ends count, so that no number goes over the wire but in answers.
  */
@@ -44,13 +51,18 @@ final class HomeLane implements LaneHandler {
         final boolean noAck;
         boolean accepted;
 
-        Consumer(Subscriber subscriber, boolean noAck) {
+        Consumer(Subscriber subscriber, boolean noAck, boolean accepted) {
+            this.accepted = accepted;
             this.subscriber = subscriber;
             this.noAck = noAck;
         }
     }
 
     private final HomeLink link;
+
+    /** Rises with each lane of the link. */
+    private final long number;
+
     private final Home home;
     private final Loop loop;
     private final Outbox outbox;
@@ -60,6 +72,7 @@ final class HomeLane implements LaneHandler {
     private final PendingRequests requests = new PendingRequests();
     private final LongObjectMap<Consumer> consumers = new LongObjectHashMap<>();
     private final TagRuns acknowledged = new TagRuns();
+    private Set<RemoteQueue> watched = Set.of();
     private boolean isOpen;
     private boolean isGivenUp;
     private int homeVersion = 1;
@@ -67,7 +80,8 @@ final class HomeLane implements LaneHandler {
     /** How many deliveries have come that are to be settled. */
     private long deliveries;
 
-    HomeLane(HomeLink link) {
+    HomeLane(HomeLink link, long number) {
+        this.number = number;
         this.link = link;
         this.home = link.home();
         this.loop = link.loop();
@@ -100,7 +114,11 @@ final class HomeLane implements LaneHandler {
     /** Ends an order with the id of its response. The response starts with whether the queue was reachable. */
     private <R> void endRequest(ByteBuf order, Receiver<QueueReply<R>> answer, Function<ByteBuf, R> decoder) {
         order.writeLong(requests.<QueueReply<R>>add(
-                in -> in.readBoolean() ? new QueueReply.Answered<>(decoder.apply(in)) : new QueueReply.Unreachable<>(),
+                in -> switch (in.readByte()) {
+                    case Numbers.ANSWERED -> new QueueReply.Answered<>(decoder.apply(in));
+                    case Numbers.NOT_LEADER -> new QueueReply.NotLeader<>();
+                    default -> new QueueReply.Unreachable<>();
+                },
                 answer::receive,
                 reason -> answer.receive(new QueueReply.Unreachable<>())));
         outbox.end();
@@ -110,6 +128,49 @@ final class HomeLane implements LaneHandler {
     void publish(RemoteQueue queue, Message message, @Nullable Publication publication) {
         publishes.write(begin(Order.PUBLISH, queue.id()), queue, message, publication);
         outbox.end();
+    }
+
+    void publish(RemoteQueue queue, NumberedPublish publish) {
+        publishes.write(begin(Order.NUMBERED_PUBLISH, queue.id()), queue, publish);
+        outbox.end();
+    }
+
+    /** @param outlivesLane whether the leader is to wait for another resumption if this lane breaks */
+    void resume(long queue, Resumption resumption, boolean outlivesLane, Receiver<QueueReply<Resumed>> answer) {
+        List<Long> numbers = new ArrayList<>();
+        for (Resumption.Consumer resumed : resumption.consumers()) {
+            long consumer = home.newConsumer(resumed.terms().tag());
+            numbers.add(consumer);
+            consumers.put(
+                    consumer, new Consumer(resumed.subscriber(), resumed.terms().noAck(), true));
+        }
+        ByteBuf out = begin(Order.RESUME, queue);
+        ResumptionCodec.write(out, resumption, number, outlivesLane, numbers);
+        int claims = resumption.claims().size();
+        endRequest(
+                out,
+                reply -> {
+                    for (int i = 0; i < numbers.size(); i++) {
+                        if (!(reply instanceof QueueReply.Answered<Resumed> answered)
+                                || answered.value().consumers().get(i) == Resumed.REFUSED) {
+                            forget(numbers.get(i));
+                        }
+                    }
+                    answer.receive(reply);
+                },
+                in -> ResumptionCodec.readResumed(in, numbers, claims, this::nextAttempt));
+    }
+
+    /** Keeps the statistics of these queues coming, and of no others. A home before version 3 is asked each time. */
+    void watch(Collection<RemoteQueue> queues) {
+        if (homeVersion < 3) {
+            queues.forEach(queue -> tell(Order.FIGURES, queue.id()));
+            return;
+        }
+        Set<RemoteQueue> before = watched;
+        watched = new LinkedHashSet<>(queues);
+        before.stream().filter(queue -> !watched.contains(queue)).forEach(queue -> tell(Order.UNWATCH, queue.id()));
+        watched.stream().filter(queue -> !before.contains(queue)).forEach(queue -> tell(Order.WATCH, queue.id()));
     }
 
     /** A direct reply; nobody hears what becomes of it. */
@@ -153,15 +214,10 @@ final class HomeLane implements LaneHandler {
     }
 
     void subscribe(long queue, long number, Subscription terms, Subscriber subscriber) {
-        consumers.put(number, new Consumer(subscriber, terms.noAck()));
+        consumers.put(number, new Consumer(subscriber, terms.noAck(), false));
         ByteBuf out = begin(Order.SUBSCRIBE, queue);
         out.writeLong(number);
-        Wire.writeString(out, terms.tag());
-        out.writeBoolean(terms.noAck());
-        out.writeBoolean(terms.exclusive());
-        out.writeInt(terms.prefetch());
-        out.writeBoolean(terms.needsCredit());
-        out.writeInt(terms.priority());
+        ResumptionCodec.write(out, terms);
         outbox.end();
     }
 
@@ -283,12 +339,12 @@ final class HomeLane implements LaneHandler {
         long position = in.readLong();
         int acquired = in.readByte();
         int count = in.readInt();
-        int attempt = 0;
-        if (!noAck) {
-            deliveries++;
-            attempt = link.nextAttempt();
-        }
-        return new Delivery(reader.read(in), position, attempt, acquired, count);
+        return new Delivery(reader.read(in), position, noAck ? 0 : nextAttempt(), acquired, count);
+    }
+
+    private int nextAttempt() {
+        deliveries++;
+        return link.nextAttempt();
     }
 
     // What the home says.

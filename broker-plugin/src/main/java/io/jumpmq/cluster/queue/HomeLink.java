@@ -15,15 +15,13 @@ final class HomeLink {
     /** How long that is: no longer than anybody believes in a link that is silent. */
     private static final int PATIENCE_MILLIS = Links.SILENCE_MILLIS;
 
-    /** How often it is told how queues stand, at most; and no more than a thousand queues each second. */
-    private static final int FIGURES_MILLIS = 1_000;
-
     private final Home home;
     private final Links links;
     private final Loop loop;
     private @Nullable HomeLane lane;
     private boolean isConnecting;
     private boolean hasTried;
+    private long lanes;
     private volatile Map<Long, QueueLag> lags = Map.of();
     private volatile QueueLag unreceived = QueueLag.NONE;
 
@@ -70,7 +68,7 @@ final class HomeLink {
             return;
         }
         isConnecting = true;
-        HomeLane next = new HomeLane(this);
+        HomeLane next = new HomeLane(this, ++lanes);
         if (!hasTried) {
             hasTried = true;
             lane = next;
@@ -92,6 +90,7 @@ final class HomeLink {
             return false;
         }
         lane = which;
+        home.laneOpened();
         loop.schedule(() -> look(which), 0);
         return true;
     }
@@ -104,9 +103,11 @@ final class HomeLink {
         lags = by.lags();
         unreceived = by.unreceived();
         if (loop.index() == 0) {
-            home.queues().forEach(queue -> by.tell(Order.FIGURES, queue.id()));
+            by.watch(home.queues());
         }
-        loop.schedule(() -> look(by), Math.max(FIGURES_MILLIS, home.queues().size()));
+        loop.schedule(
+                () -> look(by),
+                Math.max(WatchedFigures.INTERVAL_MILLIS, home.queues().size()));
     }
 
     /** By queue. Any thread. */
@@ -144,7 +145,11 @@ final class HomeLink {
 
     /** A lane is lost, or could not be had. */
     void lost() {
+        boolean wasOpen = lane != null && lane.isOpen();
         lane = null;
+        if (wasOpen) {
+            home.laneLost(loop);
+        }
         lags = Map.of();
         unreceived = QueueLag.NONE;
         onAlarm("");

@@ -1,40 +1,41 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.ConsumeOutcome;
 import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.broker.queue.Subscriber;
-import io.jumpmq.broker.queue.Subscription;
 
 /** A consumer of a queue that runs here whose client is connected to another node. */
 final class HostedConsumer implements Subscriber {
     private final HostedDeliveries deliveries;
     private final Outbox outbox;
-    private final QueuePort queue;
+    private final LeaderPort queue;
     private final long number;
     private final boolean noAck;
-    private final long queuesNumber;
+    private long queuesNumber;
 
     /** Whether nothing more may be delivered to it. */
     private boolean hasLeft;
 
-    /**
-     * Subscribes.
-     *
-     * @param number what the other node knows it by
-     */
-    HostedConsumer(
-            HostedDeliveries deliveries, Outbox outbox, Loop loop, QueuePort queue, long number, Subscription terms) {
+    /** @param number what the other node knows it by */
+    HostedConsumer(HostedDeliveries deliveries, Outbox outbox, LeaderPort queue, long number, boolean noAck) {
         this.deliveries = deliveries;
         this.outbox = outbox;
         this.queue = queue;
         this.number = number;
-        this.noAck = terms.noAck();
-        this.queuesNumber = queue.subscribe(loop, terms, this);
+        this.noAck = noAck;
     }
 
-    QueuePort queue() {
+    /** Its queue has given it a number. */
+    void register(long given) {
+        queuesNumber = given;
+    }
+
+    long number() {
+        return number;
+    }
+
+    LeaderPort queue() {
         return queue;
     }
 

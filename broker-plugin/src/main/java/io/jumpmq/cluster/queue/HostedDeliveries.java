@@ -1,44 +1,46 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.QueueReply.Answered;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Resumption;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.broker.queue.UnackedDeliveries;
 import io.jumpmq.cluster.link.MessageWriter;
-import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
+import io.jumpmq.value.MessageProperties;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /** Who consumes from queues that run here on a loop of another node, and what that has got and not settled. */
 final class HostedDeliveries {
-    private record Held(QueuePort queue, Delivery delivery) {}
-
-    /** Who leaves a queue, and what goes back to it. */
-    private record Parting(List<Long> consumers, List<Delivery> deliveries) {
-        Parting() {
-            this(new ArrayList<>(), new ArrayList<>());
-        }
-    }
+    private record Held(LeaderPort queue, Delivery delivery) {}
 
     private final Loop loop;
     private final Outbox outbox;
     private final DropCounters drops;
+    /** Stands for the message of a claimed delivery, of which its queue reads only position and attempt. */
+    private final Supplier<Message> stub;
+
     private final MessageWriter writer = new MessageWriter();
 
     /** By the numbers that they have on the other node. */
@@ -47,11 +49,12 @@ final class HostedDeliveries {
     private final UnackedDeliveries<Held> held = new UnackedDeliveries<>();
 
     /** Queues that got something back that was on its way to a consumer when it left. */
-    private final Set<QueuePort> late = new HashSet<>();
+    private final Set<LeaderPort> late = new HashSet<>();
 
     private boolean isOver;
 
-    HostedDeliveries(Loop loop, Outbox outbox, DropCounters drops) {
+    HostedDeliveries(Loop loop, Outbox outbox, DropCounters drops, List<MessageFormat> formats) {
+        this.stub = () -> formats.get(0).message("", new byte[0], MessageProperties.NONE, new byte[0]);
         this.drops = drops;
         this.loop = loop;
         this.outbox = outbox;
@@ -59,11 +62,60 @@ final class HostedDeliveries {
 
     // Consumers.
 
-    void subscribe(QueuePort queue, ByteBuf in) {
+    void subscribe(LeaderPort queue, ByteBuf in) {
         long number = in.readLong();
-        Subscription terms = new Subscription(
-                Wire.readString(in), in.readBoolean(), in.readBoolean(), in.readInt(), in.readBoolean(), in.readInt());
-        consumers.put(number, new HostedConsumer(this, outbox, loop, queue, number, terms));
+        Subscription terms = ResumptionCodec.readTerms(in);
+        HostedConsumer consumer = new HostedConsumer(this, outbox, queue, number, terms.noAck());
+        consumer.register(queue.subscribe(loop, terms, consumer));
+        consumers.put(number, consumer);
+    }
+
+    /** @param suspended what the origin left at this leader when its last lane broke */
+    void resume(ResumptionCodec.Received received, Parting suspended, long question) {
+        LeaderPort leader = suspended.leader;
+        List<HostedConsumer> hosted = new ArrayList<>();
+        List<Resumption.Consumer> resumed = new ArrayList<>();
+        for (ResumptionCodec.ReceivedConsumer one : received.consumers()) {
+            HostedConsumer consumer = new HostedConsumer(
+                    this, outbox, leader, one.number(), one.terms().noAck());
+            long replaces = suspended.consumers.getOrDefault(one.replaces(), 0L);
+            hosted.add(consumer);
+            resumed.add(new Resumption.Consumer(
+                    one.terms(), consumer, one.servedEpoch(), one.subscribedMillis(), replaces));
+        }
+        Resumption.Replaced replaced =
+                new Resumption.Replaced(List.copyOf(suspended.consumers.values()), suspended.deliveries);
+        Resumption resumption =
+                new Resumption(received.origin(), received.resendFrom(), resumed, received.claims(), replaced);
+        leader.resume(loop, resumption, reply -> {
+            if (reply instanceof Answered<Resumed> answered) {
+                onResumed(leader, hosted, received.claims(), answered.value());
+            } else if (!suspended.consumers.isEmpty() || !suspended.deliveries.isEmpty()) {
+                suspended.close(loop, ConsumerExit.INTERRUPTED, closed -> {});
+            }
+            outbox.answer(question, reply, ResumptionCodec::write);
+        });
+    }
+
+    private void onResumed(
+            LeaderPort leader, List<HostedConsumer> hosted, List<Resumption.Claim> claims, Resumed answer) {
+        for (int i = 0; i < hosted.size(); i++) {
+            HostedConsumer consumer = hosted.get(i);
+            consumer.register(answer.consumers().get(i));
+            if (consumer.queuesNumber() != Resumed.REFUSED) {
+                consumers.put(consumer.number(), consumer);
+            }
+        }
+        Message message = stub.get();
+        for (int i = 0; i < claims.size(); i++) {
+            int attempt = answer.attempts().get(i);
+            if (Resumed.isGranted(attempt)) {
+                held.add(new Held(leader, new Delivery(message, claims.get(i).position(), attempt, 0, 0)));
+            }
+        }
+        if (isOver) {
+            takeBack().forEach(parting -> parting.close(loop, ConsumerExit.INTERRUPTED, closed -> {}));
+        }
     }
 
     void forget(long consumer) {
@@ -110,27 +162,40 @@ final class HostedDeliveries {
     }
 
     /** Some leave, and what the other node has not settled comes back, in one step. */
-    void close(QueuePort queue, ConsumerExit exit, ByteBuf in) {
-        Parting parting = new Parting();
+    void close(LeaderPort queue, ConsumerExit exit, ByteBuf in) {
+        Parting parting = new Parting(queue);
+        Map<LeaderPort, Parting> partings = new LinkedHashMap<>(Map.of(queue, parting));
         for (int left = in.readInt(); left > 0; left--) {
             HostedConsumer consumer = consumers.remove(in.readLong());
             if (consumer != null) {
-                consumer.leave();
-                parting.consumers.add(consumer.queuesNumber());
+                add(partings, consumer);
             }
         }
         TagRuns.read(in, tag -> {
             Held delivery = held.take(tag);
             if (delivery != null) {
-                parting.deliveries.add(delivery.delivery);
+                add(partings, delivery);
             }
         });
         long question = in.readLong();
-        queue.close(loop, parting.consumers, parting.deliveries, exit, closed -> answerClosed(queue, question));
+        partings.remove(queue);
+        partings.values().forEach(atFormerLeader -> atFormerLeader.close(loop, exit, closed -> {}));
+        parting.close(loop, exit, closed -> answerClosed(queue, question));
+    }
+
+    private static void add(Map<LeaderPort, Parting> partings, HostedConsumer consumer) {
+        consumer.leave();
+        partings.computeIfAbsent(consumer.queue(), Parting::new)
+                .consumers
+                .put(consumer.number(), consumer.queuesNumber());
+    }
+
+    private static void add(Map<LeaderPort, Parting> partings, Held delivery) {
+        partings.computeIfAbsent(delivery.queue, Parting::new).deliveries.add(delivery.delivery);
     }
 
     /** What had been on its way is back, too, when the queue answers once more. */
-    private void answerClosed(QueuePort queue, long question) {
+    private void answerClosed(LeaderPort queue, long question) {
         if (late.remove(queue)) {
             queue.close(loop, List.of(), List.of(), ConsumerExit.LEFT, closed -> answerClosed(queue, question));
         } else {
@@ -139,7 +204,7 @@ final class HostedDeliveries {
     }
 
     /** A delivery arrives after its consumer has left. */
-    void returnLate(QueuePort queue, Delivery delivery, boolean noAck) {
+    void returnLate(LeaderPort queue, Delivery delivery, boolean noAck) {
         if (noAck) {
             drops.count(DropReason.CONSUMER_GONE, queue, 1);
         } else {
@@ -150,13 +215,13 @@ final class HostedDeliveries {
 
     // Deliveries.
 
-    void get(QueuePort queue, ByteBuf in) {
+    void get(LeaderPort queue, ByteBuf in) {
         boolean noAck = in.readBoolean();
         long question = in.readLong();
         queue.get(loop, noAck, reply -> onFetched(queue, noAck, question, reply));
     }
 
-    private void onFetched(QueuePort queue, boolean noAck, long question, QueueReply<Fetched> reply) {
+    private void onFetched(LeaderPort queue, boolean noAck, long question, QueueReply<Fetched> reply) {
         if (isOver) {
             if (reply instanceof Answered<Fetched> answered && answered.value().delivery() != null) {
                 returnLate(queue, answered.value().delivery(), noAck);
@@ -173,7 +238,7 @@ final class HostedDeliveries {
     }
 
     /** Writes a message that is handed out, and keeps it until it is settled. */
-    void write(ByteBuf out, QueuePort queue, Delivery delivery, boolean noAck) {
+    void write(ByteBuf out, LeaderPort queue, Delivery delivery, boolean noAck) {
         if (!noAck) {
             held.add(new Held(queue, delivery));
         }
@@ -201,7 +266,7 @@ final class HostedDeliveries {
             TagRuns.read(in, this::acknowledge);
             return;
         }
-        Map<QueuePort, List<Delivery>> returns = new LinkedHashMap<>();
+        Map<LeaderPort, List<Delivery>> returns = new LinkedHashMap<>();
         TagRuns.read(in, tag -> {
             Held delivery = held.take(tag);
             if (delivery != null) {
@@ -222,23 +287,13 @@ final class HostedDeliveries {
         }
     }
 
-    /** The other node cannot be reached any more: its consumers leave, and what they had is delivered again. */
-    void takeBack() {
+    /** The lane has closed. Returns its consumers and unsettled deliveries, by leader. */
+    Collection<Parting> takeBack() {
         isOver = true;
-        Map<QueuePort, Parting> partings = new LinkedHashMap<>();
-        for (HostedConsumer consumer : consumers.values()) {
-            consumer.leave();
-            partings.computeIfAbsent(consumer.queue(), unused -> new Parting())
-                    .consumers
-                    .add(consumer.queuesNumber());
-        }
-        held.takeUpTo(
-                held.nextTag() - 1,
-                (tag, delivery) -> partings.computeIfAbsent(delivery.queue, unused -> new Parting())
-                        .deliveries
-                        .add(delivery.delivery));
+        Map<LeaderPort, Parting> partings = new LinkedHashMap<>();
+        consumers.values().forEach(consumer -> add(partings, consumer));
         consumers.clear();
-        partings.forEach((queue, parting) ->
-                queue.close(loop, parting.consumers, parting.deliveries, ConsumerExit.INTERRUPTED, closed -> {}));
+        held.takeUpTo(held.nextTag() - 1, (tag, delivery) -> add(partings, delivery));
+        return partings.values();
     }
 }

@@ -6,6 +6,8 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.queue.ConfirmWindow;
+import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.NumberedPublish;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueuePort;
@@ -16,10 +18,9 @@ import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
@@ -37,7 +38,8 @@ final class HostedPublishes implements ConfirmWindow.Output {
     private final MessageReader reader;
     private final ConfirmWindow window = new ConfirmWindow();
     private final Publication.Settlement settlement = this::onSettled;
-    private final Set<Long> unreachable = new HashSet<>();
+    /** The outcomes that are not acceptances, until they are sent. */
+    private final Map<Long, PublishOutcome> failures = new HashMap<>();
 
     /** Queues whose publishers were told to pause, by their ids. */
     private final Map<Long, QueuePort> throttled = new HashMap<>();
@@ -75,11 +77,27 @@ final class HostedPublishes implements ConfirmWindow.Output {
         return () -> publish(id, queue.get(), message, awaited, number, bytes);
     }
 
-    private void publish(long id, QueuePort queue, Message message, int awaited, long number, int bytes) {
+    /** @param origin the one that has resumed over this lane */
+    void publishNumbered(long id, LeaderPort leader, long origin, ByteBuf in) {
+        int start = in.readerIndex();
+        long number = in.readLong();
+        boolean resent = in.readBoolean();
+        int unconfirmed = Awaited.unconfirmed(in.readUnsignedByte());
+        Publication publication = new Publication(reader.read(in), nextNumber(), unconfirmed, 1, loop, settlement);
+        count(id, leader, in.readerIndex() - start);
+        leader.publish(loop, new NumberedPublish(origin, number, resent, publication));
+        outbox.wake();
+    }
+
+    private void count(long id, QueuePort queue, int bytes) {
         if (queue.isThrottled() && throttled.put(id, queue) == null) {
             tellThrottle(id, true);
         }
         receivedBytes += bytes;
+    }
+
+    private void publish(long id, QueuePort queue, Message message, int awaited, long number, int bytes) {
+        count(id, queue, bytes);
         if (awaited != Awaited.NOT) {
             queue.publish(loop, new Publication(message, number, Awaited.unconfirmed(awaited), 1, loop, settlement));
         } else {
@@ -142,9 +160,8 @@ final class HostedPublishes implements ConfirmWindow.Output {
 
     private void onSettled(Publication publication, PublishOutcome outcome) {
         long number = publication.sequenceNumber();
-        if (outcome == PublishOutcome.UNREACHABLE
-                || outcome == PublishOutcome.DELETED) { // The sender's catalog tells which.
-            unreachable.add(number);
+        if (outcome != PublishOutcome.ACCEPTED) { // The sender's catalog tells whether a queue was deleted.
+            failures.put(number, outcome == PublishOutcome.DELETED ? PublishOutcome.UNREACHABLE : outcome);
         }
         window.settle(number, outcome == PublishOutcome.ACCEPTED);
         outbox.wake();
@@ -200,7 +217,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
 
     @Override
     public void nack(long number) {
-        tell(number, unreachable.remove(number) ? PublishOutcome.UNREACHABLE : PublishOutcome.REFUSED);
+        tell(number, Objects.requireNonNull(failures.remove(number)));
     }
 
     private void tell(long number, PublishOutcome outcome) {

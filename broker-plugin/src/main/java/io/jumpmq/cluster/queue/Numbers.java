@@ -20,8 +20,16 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /** An extension that the home sends first on each lane: its {@link #PROTOCOL} version. Version 1 does not send it. */
     static final int HELLO = 1;
 
-    /** Version 2 adds {@link Order#INTERRUPT}, {@link Order#DELETE} and {@link Settlement#DEFER}. */
-    static final int PROTOCOL = 2;
+    /**
+     * Version 2 adds {@link Order#INTERRUPT}, {@link Order#DELETE} and {@link Settlement#DEFER}; version 3 adds {@link Order#RESUME} and
+     * the orders after it.
+     */
+    static final int PROTOCOL = 3;
+
+    // The first byte of an answer.
+    static final int UNREACHABLE = 0;
+    static final int ANSWERED = 1;
+    static final int NOT_LEADER = 2;
 
     static final Numbers<Order> ORDERS = new Numbers<>(List.of(
             Order.PUBLISH,
@@ -42,7 +50,13 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.IS_AWAITED,
             Order.TAKE,
             Order.INTERRUPT,
-            Order.DELETE));
+            Order.DELETE,
+            Order.RESUME,
+            Order.DETACH,
+            Order.NUMBERED_PUBLISH,
+            Order.CHECKPOINT,
+            Order.WATCH,
+            Order.UNWATCH));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.HAVE,
@@ -61,8 +75,12 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     static final Numbers<Settlement> SETTLEMENTS = new Numbers<>(
             List.of(Settlement.ACK, Settlement.REJECT, Settlement.REQUEUE, Settlement.RELEASE, Settlement.DEFER));
 
-    static final Numbers<PublishOutcome> PUBLISH_OUTCOMES =
-            new Numbers<>(List.of(PublishOutcome.ACCEPTED, PublishOutcome.REFUSED, PublishOutcome.UNREACHABLE));
+    static final Numbers<PublishOutcome> PUBLISH_OUTCOMES = new Numbers<>(List.of(
+            PublishOutcome.ACCEPTED,
+            PublishOutcome.REFUSED,
+            PublishOutcome.UNREACHABLE,
+            PublishOutcome.UNKNOWN,
+            PublishOutcome.STALE));
 
     static final Numbers<ConsumeOutcome> CONSUME_OUTCOMES = new Numbers<>(List.of(
             ConsumeOutcome.ACCEPTED,

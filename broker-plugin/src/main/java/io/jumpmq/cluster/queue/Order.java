@@ -24,5 +24,13 @@ enum Order {
     /** As {@link #CLOSE}, for consumers that their node has cut off. Since {@linkplain Numbers#PROTOCOL version} 2. */
     INTERRUPT,
     /** Since version 2. */
-    DELETE
+    DELETE,
+    /** Binds the lane to the queue's current leader, until {@link #DETACH}. This and the following: since version 3. */
+    RESUME,
+    DETACH,
+    NUMBERED_PUBLISH,
+    CHECKPOINT,
+    /** As {@link #FIGURES}, now and after each change, until {@link #UNWATCH}. */
+    WATCH,
+    UNWATCH
 }

@@ -15,6 +15,9 @@ final class Outbox extends BatchWriter {
 
     private int orderStart;
 
+    /** Nodes of earlier versions know only whether a request was answered. */
+    private boolean reportsNotLeader;
+
     /** @param last writes what was collected during a turn, when the turn ends */
     Outbox(Loop loop, Runnable last) {
         super(loop, last);
@@ -46,18 +49,25 @@ final class Outbox extends BatchWriter {
         super.end();
     }
 
+    /** The peer has shown that it speaks version 3. */
+    void reportNotLeader() {
+        reportsNotLeader = true;
+    }
+
     /** Answers a request that has no result. */
     void answer(long request) {
-        begin(Report.ANSWER, request).writeBoolean(true);
+        begin(Report.ANSWER, request).writeByte(Numbers.ANSWERED);
         end();
     }
 
     /** Answers a request with the queue's reply, or with the fact that the queue is unreachable. */
     <R> void answer(long request, QueueReply<R> reply, BiConsumer<ByteBuf, R> writer) {
         ByteBuf out = begin(Report.ANSWER, request);
-        out.writeBoolean(reply instanceof Answered<R>);
         if (reply instanceof Answered<R> answered) {
-            writer.accept(out, answered.value());
+            writer.accept(out.writeByte(Numbers.ANSWERED), answered.value());
+        } else {
+            boolean isNotLeader = reportsNotLeader && reply instanceof QueueReply.NotLeader<R>;
+            out.writeByte(isNotLeader ? Numbers.NOT_LEADER : Numbers.UNREACHABLE);
         }
         end();
     }

@@ -5,7 +5,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.DeleteRequest;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
@@ -16,7 +16,10 @@ import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The other end of a {@link HomeLane}: does to the queues that run here what a loop of another node orders. */
@@ -34,10 +37,26 @@ final class QueueHost implements LaneHandler {
     private final BatchReader batches;
     private final HostedPublishes publishes;
     private final HostedDeliveries deliveries;
+    private final WatchedFigures figures;
+    private final VisitingOrigins origins;
     private final Runnable closed;
 
+    /** Answers for a queue that is not led here. */
+    private final LeaderPort absent;
+
+    /** The leaders at which the origin has resumed. It reaches no later leader of such a queue without resuming again. */
+    private final LongObjectMap<LeaderPort> attached = new LongObjectHashMap<>();
+
+    /** Those of them that wait for another resumption when the lane breaks. */
+    private final Set<LeaderPort> outlivingLane = new HashSet<>();
+
+    /** The {@link Origin#id} of the other end, once it has resumed. */
+    private long origin;
+
+    private boolean hasEnded;
+
     /** The queues that were named, as of a version of the catalog. */
-    private final LongObjectMap<QueuePort> queues = new LongObjectHashMap<>();
+    private final LongObjectMap<LeaderPort> queues = new LongObjectHashMap<>();
 
     private long version;
     private @Nullable Lane lane;
@@ -53,14 +72,27 @@ final class QueueHost implements LaneHandler {
      * @param node what people call this node
      * @param closed told when it has closed
      */
-    QueueHost(Broker broker, String node, Loop loop, List<MessageFormat> formats, Runnable closed) {
+    QueueHost(
+            Broker broker,
+            String node,
+            Loop loop,
+            List<MessageFormat> formats,
+            VisitingOrigins origins,
+            Runnable closed) {
+        this.origins = origins;
         this.closed = closed;
         this.broker = broker;
         this.loop = loop;
         this.outbox = new Outbox(loop, this::endTurn);
         this.batches = new BatchReader(broker.incarnation());
         this.publishes = new HostedPublishes(broker, node, loop, outbox, formats);
-        this.deliveries = new HostedDeliveries(loop, outbox, broker.counters().drops());
+        this.deliveries = new HostedDeliveries(loop, outbox, broker.counters().drops(), formats);
+        this.figures = new WatchedFigures(loop, outbox, id -> current(id).figures());
+        this.absent = new UnreachableQueue(
+                "a deleted or moved queue",
+                () -> broker.counters()
+                        .drops()
+                        .count(DropReason.QUEUE_DELETED, "a queue that another node still routed to", 1));
     }
 
     private void endTurn() {
@@ -82,21 +114,44 @@ final class QueueHost implements LaneHandler {
 
     @Override
     public void closed(String reason) {
+        release();
+        closed.run();
+    }
+
+    /** Closes the lane from this end. */
+    void end(String reason) {
+        release();
+        if (lane != null) {
+            lane.close(reason);
+        }
+    }
+
+    private void release() {
+        hasEnded = true;
         outbox.close();
         early.clear();
-        deliveries.takeBack();
-        closed.run();
+        figures.close();
+        for (Parting parting : deliveries.takeBack()) {
+            if (outlivingLane.contains(parting.leader)) {
+                origins.suspend(origin, parting);
+            } else {
+                parting.close(loop, ConsumerExit.INTERRUPTED, returned -> {});
+            }
+        }
+        attached.clear();
+        outlivingLane.clear();
+        queues.clear();
     }
 
     @Override
     public void received(ByteBuf message) {
         ByteBuf in = batches.receive(message);
         learn();
-        while (in.isReadable()) {
+        while (in.isReadable() && !hasEnded) {
             int end = in.readInt() + in.readerIndex();
             Order order = Numbers.ORDERS.read(in);
             long queue = in.readLong();
-            if (queue <= known || order == Order.TAKE) { // Who sends that has asked the queue before.
+            if (queue <= known || order == Order.NUMBERED_PUBLISH || order == Order.TAKE) { // These follow an answer.
                 obey(order, queue, in);
             } else {
                 early.add(new Early(queue, early(order, queue, in, end), loop.nowMillis()));
@@ -146,7 +201,7 @@ final class QueueHost implements LaneHandler {
         if (first != null && loop.nowMillis() - first.sinceMillis >= UNHEARD_OF_MILLIS) {
             known = Math.max(known, first.queue);
         }
-        for (int left = early.size(); left > 0; left--) {
+        for (int left = early.size(); left > 0 && !hasEnded; left--) {
             Early next = early.remove();
             if (next.queue <= known) {
                 next.order.run();
@@ -190,26 +245,60 @@ final class QueueHost implements LaneHandler {
             case REPLY -> publishes.reply(in);
             case IS_AWAITED -> publishes.isAwaited(in);
             case TOUCH -> queue(id).touch(loop);
-            case FIGURES -> {
-                FiguresCodec.write(outbox.begin(Report.FIGURES, id), queue(id).figures());
-                outbox.end();
+            case FIGURES -> figures.send(id);
+            case WATCH -> figures.watch(id);
+            case UNWATCH -> figures.unwatch(id);
+            case RESUME -> resume(id, in);
+            case DETACH -> detach(id);
+            case NUMBERED_PUBLISH -> publishes.publishNumbered(id, attached(id), origin, in);
+            case CHECKPOINT -> {
+                long question = in.readLong();
+                attached(id).checkpoint(loop, reply -> outbox.answer(question, reply, ByteBuf::writeLong));
             }
         }
     }
 
-    private QueuePort queue(long id) {
-        QueuePort known = queues.get(id);
-        if (known == null) {
-            known = broker.queues().localQueue(id);
-            if (known == null) {
-                return new UnreachableQueue(
-                        "a deleted or moved queue",
-                        () -> broker.counters()
-                                .drops()
-                                .count(DropReason.QUEUE_DELETED, "a queue that another node still routed to", 1));
-            }
-            queues.put(id, known);
+    private void resume(long id, ByteBuf in) {
+        ResumptionCodec.Received received =
+                ResumptionCodec.read(in, Objects.requireNonNull(lane).peer().node());
+        long question = in.readLong();
+        origin = received.origin().id();
+        if (!origins.enter(origin, received.lane(), this)) {
+            end("the peer has opened a new lane");
+            return;
         }
-        return known;
+        outbox.reportNotLeader();
+        detach(id);
+        LeaderPort leader = current(id);
+        attached.put(id, leader);
+        if (received.outlivesLane()) {
+            outlivingLane.add(leader);
+        }
+        deliveries.resume(received, origins.takeSuspended(origin, leader), question);
+    }
+
+    private void detach(long id) {
+        outlivingLane.remove(attached.remove(id));
+        queues.remove(id);
+    }
+
+    private LeaderPort attached(long id) {
+        return Objects.requireNonNullElse(attached.get(id), absent);
+    }
+
+    private LeaderPort current(long id) {
+        return Objects.requireNonNullElse(broker.queues().localQueue(id), absent);
+    }
+
+    private LeaderPort queue(long id) {
+        LeaderPort cached = queues.get(id);
+        if (cached != null) {
+            return cached;
+        }
+        LeaderPort leader = attached.containsKey(id) ? attached(id) : current(id);
+        if (leader != absent) {
+            queues.put(id, leader);
+        }
+        return leader;
     }
 }

@@ -11,12 +11,15 @@ import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
 import io.jumpmq.broker.queue.HomeCongestion;
+import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.NumberedPublish;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueueLag;
-import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.QueueStat;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Resumption;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
@@ -27,7 +30,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A queue of another node. Each loop reaches it by its own lane to that node, so that nothing goes through another loop here. */
-final class RemoteQueue implements QueuePort {
+final class RemoteQueue implements LeaderPort {
     private final QueueRecord record;
     private final long id;
     private final Home home;
@@ -74,6 +77,50 @@ final class RemoteQueue implements QueuePort {
             unreachable.publish(from, publication);
         } else {
             lane.publish(this, publication.message(), publication);
+        }
+    }
+
+    @Override
+    public void publish(Loop from, NumberedPublish publish) {
+        HomeLane lane = home.lane(from);
+        if (lane == null) {
+            unreachable.publish(from, publish);
+        } else {
+            lane.publish(this, publish);
+        }
+    }
+
+    @Override
+    public void resume(Loop from, Resumption resumption, Receiver<QueueReply<Resumed>> answer) {
+        HomeLane lane = home.lane(from);
+        if (lane == null) {
+            from.send(from, answer, new QueueReply.Unreachable<>());
+        } else {
+            lane.resume(id, resumption, record.settings().quorum(), answer);
+        }
+    }
+
+    @Override
+    public void checkpoint(Loop from, Receiver<QueueReply<Long>> answer) {
+        HomeLane lane = home.lane(from);
+        if (lane == null) {
+            unreachable.checkpoint(from, answer);
+        } else {
+            lane.ask(Order.CHECKPOINT, id, answer, ByteBuf::readLong);
+        }
+    }
+
+    /** Only the leader's node suspends consumers. */
+    @Override
+    public void suspend(Loop from, long consumer) {
+        throw new UnsupportedOperationException(record + " is led by another node");
+    }
+
+    @Override
+    public void detach(Loop from) {
+        HomeLane lane = home.lane(from);
+        if (lane != null) {
+            lane.tell(Order.DETACH, id);
         }
     }
 
@@ -265,6 +312,11 @@ final class RemoteQueue implements QueuePort {
 
     @Override
     public void deleted(Loop from) {
+        close();
+    }
+
+    /** The queue has another leader, or is deleted. */
+    void close() {
         isClosed = true;
         home.remove(this);
     }

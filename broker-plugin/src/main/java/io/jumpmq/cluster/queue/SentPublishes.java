@@ -2,6 +2,7 @@ package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.NumberedPublish;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueLag;
@@ -24,7 +25,7 @@ final class SentPublishes {
 
     private static final int LOOK_AGAIN_MILLIS = 5;
 
-    private record Sent(RemoteQueue queue, Publication publication, long millis) {}
+    private record Sent(RemoteQueue queue, Publication publication, long millis, boolean isNumbered) {}
 
     /** When the bytes from an offset on were sent. */
     private record Mark(long offset, long millis) {}
@@ -62,8 +63,18 @@ final class SentPublishes {
         if (publication == null) {
             open.skip();
         } else {
-            open.add(new Sent(queue, publication, loop.nowMillis()));
+            open.add(new Sent(queue, publication, loop.nowMillis(), false));
         }
+    }
+
+    void write(ByteBuf out, RemoteQueue queue, NumberedPublish publish) {
+        Publication publication = publish.publication();
+        int start = out.writerIndex();
+        out.writeLong(publish.number()).writeBoolean(publish.resent());
+        out.writeByte(Awaited.of(publication.unconfirmed()));
+        writer.write(out, publication.message());
+        count(out.writerIndex() - start);
+        open.add(new Sent(queue, publication, loop.nowMillis(), true));
     }
 
     /** A direct reply; nobody hears what becomes of it. */
@@ -133,7 +144,7 @@ final class SentPublishes {
     /** What became of a single one. */
     void settled(long number, PublishOutcome outcome) {
         Sent sent = open.take(number);
-        if (sent != null && outcome == PublishOutcome.UNREACHABLE) {
+        if (sent != null && outcome == PublishOutcome.UNREACHABLE && !sent.isNumbered) {
             onQueueGone(sent);
         } else if (sent != null) {
             sent.publication.answer(loop, outcome);

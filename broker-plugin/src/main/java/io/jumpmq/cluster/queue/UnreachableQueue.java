@@ -10,20 +10,23 @@ import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
+import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.NumberedPublish;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueCounters;
 import io.jumpmq.broker.queue.QueueFigures;
-import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.QueueStat;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Resumption;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
 import java.util.List;
 
 /** A queue that nobody can reach from here: whoever asks is told so at once. */
-final class UnreachableQueue implements QueuePort {
+final class UnreachableQueue implements LeaderPort {
     static final QueueFigures NO_FIGURES =
             new QueueFigures(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, false, 0, null, new QueueCounters());
 
@@ -50,6 +53,24 @@ final class UnreachableQueue implements QueuePort {
     public void publish(Loop from, Publication publication) {
         publication.answer(from, PublishOutcome.UNREACHABLE);
     }
+
+    @Override
+    public void publish(Loop from, NumberedPublish publish) {
+        publish(from, publish.publication());
+    }
+
+    @Override
+    public void resume(Loop from, Resumption resumption, Receiver<QueueReply<Resumed>> answer) {
+        from.send(from, answer, new QueueReply.NotLeader<>());
+    }
+
+    @Override
+    public void checkpoint(Loop from, Receiver<QueueReply<Long>> answer) {
+        from.send(from, answer, new QueueReply.NotLeader<>());
+    }
+
+    @Override
+    public void suspend(Loop from, long consumer) {}
 
     @Override
     public boolean isHere() {

@@ -88,16 +88,6 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         return queueRecord;
     }
 
-    FieldTable arguments() {
-        return arguments;
-    }
-
-    /** Those with which it subscribed, but for how it needs credit by now. */
-    Subscription terms(boolean needsCreditNow) {
-        return new Subscription(
-                terms.tag(), terms.noAck(), terms.exclusive(), terms.prefetch(), needsCreditNow, terms.priority());
-    }
-
     long number() {
         return number;
     }

@@ -166,37 +166,8 @@ final class ChannelConsuming {
         }));
     }
 
-    /** A queue has another home: its consumer is served there, and need not know. What it holds is settled where that came from. */
-    private void follow(ChannelConsumer moved) {
-        String tag = moved.tag();
-        prefetch.gone(moved);
-        Receiver<ConsumeOutcome> outcomes = channel.guarded(outcome -> {
-            ChannelConsumer follower = consumers.get(tag);
-            if (outcome != ConsumeOutcome.ACCEPTED && follower != null) {
-                onCancelled(
-                        follower,
-                        outcome == ConsumeOutcome.QUEUE_DELETED
-                                ? Cancellation.QUEUE_DELETED
-                                : Cancellation.QUEUE_UNREACHABLE);
-            }
-        });
-        consumers.put(
-                tag,
-                new ChannelConsumer(
-                        this,
-                        channel,
-                        moved.queueRecord(),
-                        moved.terms(prefetch.isLimited()),
-                        moved.arguments(),
-                        outcomes));
-    }
-
     /** The queue serves a consumer no more. A client that cannot be told that it waits in vain loses its channel. */
     void onCancelled(ChannelConsumer consumer, Cancellation why) {
-        if (why == Cancellation.QUEUE_MOVED && channel.isOpen() && consumers.get(consumer.tag()) == consumer) {
-            follow(consumer);
-            return;
-        }
         if (!consumers.remove(consumer.tag(), consumer) || !channel.isOpen()) {
             return;
         }

@@ -55,8 +55,8 @@ final class TransactionMode implements ChannelMode {
     }
 
     /**
-     * Publishes; when every queue has taken its messages, settles, and says commit-ok. So no crash takes both a message and what was made of
-     * it. What one queue refuses does not undo the rest; if one cannot be reached, nothing is settled.
+     * Publishes; when every queue has taken its messages, settles; when replicated queues have made that safe, says commit-ok. So no crash
+     * takes both a message and its result. What one queue refuses does not undo the rest; if one cannot be reached, nothing is settled.
      */
     void commit() {
         List<Publish> published = publications;
@@ -147,16 +147,30 @@ final class TransactionMode implements ChannelMode {
             if (isLost && channel.isOpen()) {
                 settling.putBack(
                         one.tag, one.unacked); // It returns with all else that the channel holds, in its order.
-            } else {
-                settling.settleNow(one.tag, one.unacked, isLost ? Settlement.REQUEUE : one.how);
+                return;
             }
+            Unacked held = one.unacked;
+            if (!isLost
+                    && one.how.isFinal()
+                    && !held.isTakenBack()
+                    && held.port().watchSettlement(channel.loop(), held.delivery(), this::onSafe)) {
+                open++;
+            }
+            settling.settleNow(one.tag, held, isLost ? Settlement.REQUEUE : one.how);
+        }
+
+        private void onSafe(boolean isSafe) {
+            failed |= !isSafe;
+            answered();
         }
 
         /** One of the awaited answers has come. */
         void answered() {
+            if (open == 1) {
+                settleAll(); // May add answers to wait for.
+            }
             if (--open == 0) {
                 pending = null;
-                settleAll();
                 if (failed) {
                     channel.fail(
                             new AmqpException(ReplyCode.PRECONDITION_FAILED, "partial tx completion"),

@@ -38,7 +38,6 @@ import org.apache.qpid.proton.amqp.transport.AmqpError;
 import org.apache.qpid.proton.amqp.transport.DeliveryState;
 import org.apache.qpid.proton.amqp.transport.Disposition;
 import org.apache.qpid.proton.amqp.transport.ErrorCondition;
-import org.apache.qpid.proton.amqp.transport.LinkError;
 import org.apache.qpid.proton.amqp.transport.ReceiverSettleMode;
 import org.apache.qpid.proton.amqp.transport.SenderSettleMode;
 import org.apache.qpid.proton.codec.CompositeReadableBuffer;
@@ -330,12 +329,6 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             return;
         } else if (why == Cancellation.QUEUE_UNREACHABLE) {
             throw new QueueUnreachableException(record);
-        } else if (why == Cancellation.QUEUE_MOVED) {
-            session.end(
-                    this,
-                    new ErrorCondition(
-                            LinkError.DETACH_FORCED, record + " has moved to another node: attach the link again"));
-            return;
         }
         session.end(this, new ErrorCondition(AmqpError.RESOURCE_DELETED, record + " was deleted"));
     }

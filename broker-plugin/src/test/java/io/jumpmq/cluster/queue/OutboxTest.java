@@ -225,7 +225,8 @@ class OutboxTest {
     @Test
     void aCongestedHomeTellsWhatItHasReceivedAndWithholdsCredit() {
         publish(RECEIVER, declare());
-        QueueHost host = new QueueHost(node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), () -> {});
+        QueueHost host = new QueueHost(
+                node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), new VisitingOrigins(loop), () -> {});
         BatchReader answers = new BatchReader(RECEIVER);
         node.broker().memory().limit(0);
         loop.run(() -> {
@@ -253,7 +254,8 @@ class OutboxTest {
         QueuePort queue = node.vhost().requireQueue("q").port();
         for (Incarnation meant : List.of(new Incarnation(RECEIVER.node(), RECEIVER.number() - 1), RECEIVER)) {
             publish(meant, id);
-            QueueHost host = new QueueHost(node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), () -> {});
+            QueueHost host = new QueueHost(
+                    node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), new VisitingOrigins(loop), () -> {});
             if (meant.equals(RECEIVER)) {
                 loop.run(() -> host.received(sent.remove()));
                 node.settle();

@@ -1,0 +1,201 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Subscriber;
+import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.cluster.failover.Attachment.Phase;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/** One loop's consumers of one queue, from their subscription to their departure. */
+final class Consumers {
+    /** Consumers that leave, with the deliveries that return in the same step. */
+    private static final class Departure {
+        final List<FailoverConsumer> consumers;
+        final List<Delivery> unsettled;
+
+        /** Null for a cancel, after which deliveries in flight still reach the client. */
+        final @Nullable ConsumerExit exit;
+
+        final Receiver<Integer> done;
+        boolean isInFlight;
+
+        Departure(
+                List<FailoverConsumer> consumers,
+                List<Delivery> unsettled,
+                @Nullable ConsumerExit exit,
+                Receiver<Integer> done) {
+            this.consumers = consumers;
+            this.unsettled = unsettled;
+            this.exit = exit;
+            this.done = done;
+        }
+    }
+
+    private final OriginQueue owner;
+
+    /** In the order of subscribing. Any thread may read it. */
+    private final Map<Long, FailoverConsumer> byNumber = new ConcurrentSkipListMap<>();
+
+    private final Set<Departure> departures = new LinkedHashSet<>();
+    private long count;
+
+    Consumers(OriginQueue owner) {
+        this.owner = owner;
+    }
+
+    /** The index of the loop that gave a consumer its number. */
+    static int loopOf(long consumer, int loops) {
+        return (int) (consumer % loops);
+    }
+
+    boolean isEmpty() {
+        return byNumber.isEmpty() && departures.isEmpty();
+    }
+
+    /** Any thread. */
+    @Nullable FailoverConsumer get(long number) {
+        return byNumber.get(number);
+    }
+
+    boolean remove(FailoverConsumer consumer) {
+        return byNumber.remove(consumer.number) != null;
+    }
+
+    long subscribe(Subscription terms, Subscriber subscriber) {
+        long number = ++count * owner.origin.origin.loops() + owner.loop.index();
+        FailoverConsumer consumer = new FailoverConsumer(owner, number, terms, subscriber);
+        byNumber.put(number, consumer);
+        Attachment leader = owner.attachment();
+        if (leader != null && leader.takesWork()) {
+            consumer.start(leader);
+        } else {
+            owner.requireLeader();
+        }
+        return number;
+    }
+
+    // Leaving.
+
+    void unsubscribe(long number, Receiver<Long> ended) {
+        depart(List.of(number), List.of(), null, returned -> ended.receive(number));
+    }
+
+    void close(List<Long> numbers, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed) {
+        depart(numbers, unsettled, exit, closed);
+    }
+
+    private void depart(
+            List<Long> numbers, List<Delivery> unsettled, @Nullable ConsumerExit exit, Receiver<Integer> done) {
+        List<FailoverConsumer> leaving =
+                numbers.stream().map(byNumber::get).filter(Objects::nonNull).toList();
+        leaving.forEach(FailoverConsumer::leave);
+        Departure departure = new Departure(leaving, unsettled, exit, done);
+        departures.add(departure);
+        send(departure);
+    }
+
+    void sendDepartures() {
+        List.copyOf(departures).forEach(this::send);
+    }
+
+    /** Without a leader it is complete at once: the next one hears of neither the consumers nor their deliveries. */
+    private void send(Departure departure) {
+        Attachment leader = owner.attachment();
+        if (departure.isInFlight || (leader != null && !leader.hasConsumers())) {
+            return;
+        }
+        List<Delivery> unsettled = owner.settlements.take(departure.unsettled);
+        if (leader == null) {
+            if (!needsLeader(departure)) {
+                finish(departure, departure.unsettled.size());
+            }
+            return;
+        }
+        departure.isInFlight = true;
+        List<Long> numbers = numbersAt(leader, departure.consumers);
+        Receiver<Integer> answer = returned -> {
+            boolean wasIgnored = leader.phase != Phase.DIRECT && leader.hasResigned && needsLeader(departure);
+            if (!leader.hasEnded() && !wasIgnored) {
+                finish(departure, returned);
+            }
+        };
+        if (departure.exit != null) {
+            leader.port.close(owner.loop, numbers, unsettled, departure.exit, answer);
+        } else if (numbers.isEmpty()) {
+            answer.receive(0);
+        } else {
+            leader.port.unsubscribe(owner.loop, numbers.get(0), ended -> answer.receive(0));
+        }
+    }
+
+    /** An auto-delete queue has to see its last consumer leave. */
+    private boolean needsLeader(Departure departure) {
+        return owner.queue.record().autoDelete() && departure.consumers.stream().anyMatch(FailoverConsumer::isAccepted);
+    }
+
+    private void finish(Departure departure, int returned) {
+        departures.remove(departure);
+        for (FailoverConsumer consumer : departure.consumers) {
+            if (remove(consumer)) {
+                consumer.fail(false);
+            }
+        }
+        owner.loop.send(owner.loop, departure.done, returned);
+    }
+
+    // A change of leader.
+
+    List<Long> numbersAt(Attachment leader) {
+        return numbersAt(leader, byNumber.values());
+    }
+
+    private static List<Long> numbersAt(Attachment leader, Collection<FailoverConsumer> consumers) {
+        return consumers.stream()
+                .map(consumer -> consumer.numberAt(leader))
+                .filter(number -> number != 0)
+                .toList();
+    }
+
+    void detached() {
+        departures.forEach(departure -> departure.isInFlight = false);
+        sendDepartures();
+    }
+
+    /** Those that a leader has accepted; the others subscribe anew. */
+    List<FailoverConsumer> toResume() {
+        return byNumber.values().stream().filter(FailoverConsumer::isAccepted).toList();
+    }
+
+    void resumed(List<FailoverConsumer> resumed, Resumed answer) {
+        for (int i = 0; i < resumed.size(); i++) {
+            FailoverConsumer consumer = resumed.get(i);
+            long number = answer.consumers().get(i);
+            if (number != Resumed.REFUSED) {
+                consumer.resumed(number);
+            } else if (remove(consumer)) {
+                consumer.fail(false);
+            }
+        }
+    }
+
+    void sendWaiting(Attachment leader) {
+        sendDepartures();
+        byNumber.values().forEach(consumer -> consumer.start(leader));
+    }
+
+    void fail(boolean isDeleted) {
+        byNumber.values().forEach(consumer -> consumer.fail(isDeleted));
+        byNumber.clear();
+        List.copyOf(departures).forEach(departure -> finish(departure, 0));
+    }
+}

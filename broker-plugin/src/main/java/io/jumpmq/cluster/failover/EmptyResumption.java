@@ -1,0 +1,46 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.Origin;
+import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Resumption;
+import java.util.List;
+
+/** Tells a new leader that it need not wait for a loop that has never used its queue. */
+final class EmptyResumption {
+    private final FailoverQueue queue;
+    private final Origins.OriginLoop origin;
+    private final long startMillis;
+    private long delayMillis = Retries.FIRST_DELAY_MILLIS;
+
+    EmptyResumption(FailoverQueue queue, Origins.OriginLoop origin) {
+        this.queue = queue;
+        this.origin = origin;
+        this.startMillis = origin.loop.nowMillis();
+    }
+
+    static Resumption of(Origin origin) {
+        return new Resumption(origin, Resumption.NO_RESENDS, List.of(), List.of(), Resumption.Replaced.NOTHING);
+    }
+
+    void send() {
+        if (!queue.isUsedBy(origin.loop)) {
+            LeaderPort leader = queue.route().port();
+            leader.resume(origin.loop, of(origin.origin), reply -> onAnswer(leader, reply));
+        }
+    }
+
+    private void onAnswer(LeaderPort leader, QueueReply<Resumed> reply) {
+        if (queue.isUsedBy(origin.loop)) {
+            return; // The loop has resumed by itself since.
+        }
+        leader.detach(origin.loop);
+        if (reply instanceof QueueReply.Answered<Resumed>) {
+            queue.noteUp();
+        } else if (origin.loop.nowMillis() - startMillis < Retries.LEADER_WAIT_MILLIS) {
+            origin.loop.schedule(this::send, delayMillis);
+            delayMillis = Retries.after(delayMillis);
+        }
+    }
+}

@@ -1,0 +1,278 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.ConsumeOutcome;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.Resumption;
+import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.Subscriber;
+import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.cluster.failover.Attachment.Phase;
+import io.jumpmq.metrics.DropReason;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A consumer that stays subscribed while leaders change. It counts the credit and the output window that pass through it, so that
+ * each leader gets exactly the credit that no earlier one has used.
+ */
+final class FailoverConsumer {
+    /** How long a consumer whose queue has moved waits for this node's catalog to show the move. */
+    private static final long CATALOG_LAG_MILLIS = 2_000;
+
+    final long number;
+    private final OriginQueue owner;
+    private final Subscription terms;
+    private final Subscriber subscriber;
+    private final long subscribedMillis;
+
+    /** Its subscription at the current or last leader. */
+    private volatile @Nullable Binding binding;
+
+    private boolean isAccepted;
+    private boolean isLeaving;
+    private long servedEpoch = -1;
+
+    /** What the session has asked for last. */
+    private boolean needsCredit;
+
+    /** What the session was told last: whether a delivery uses up credit. */
+    private boolean usesCredit;
+
+    /** Given by the session, and neither used nor returned. */
+    private int credit;
+
+    private boolean drains;
+    private boolean hasAskedForCredit;
+
+    FailoverConsumer(OriginQueue owner, long number, Subscription terms, Subscriber subscriber) {
+        this.owner = owner;
+        this.number = number;
+        this.terms = terms;
+        this.subscriber = subscriber;
+        this.subscribedMillis = owner.loop.wallMillis();
+        this.needsCredit = terms.needsCredit();
+        this.usesCredit = terms.needsCredit();
+    }
+
+    boolean isAccepted() {
+        return isAccepted;
+    }
+
+    /** Any thread. */
+    boolean isServed() {
+        Binding bound = binding;
+        return bound != null && bound.leader.port.serves(bound.number);
+    }
+
+    /** Its number at a leader; 0 if that leader does not know it. */
+    long numberAt(Attachment leader) {
+        Binding bound = binding;
+        return bound != null && bound.leader == leader ? bound.number : 0;
+    }
+
+    // From the session.
+
+    void credit(int count, boolean drain) {
+        credit += count;
+        drains = drain;
+        hasAskedForCredit = false;
+        Binding bound = serving();
+        if (bound != null) {
+            bound.leader.port.credit(owner.loop, bound.number, count, drain);
+        }
+    }
+
+    void requireCredit(boolean required) {
+        needsCredit = required;
+        hasAskedForCredit &= required;
+        Binding bound = serving();
+        if (bound != null) {
+            bound.leader.port.requireCredit(owner.loop, bound.number, required);
+        }
+    }
+
+    /** A leader gets back no more of its window than it has used. */
+    void written(int bytes) {
+        Binding bound = serving();
+        if (bound != null && bound.windowBytes > 0) {
+            int returned = Math.min(bytes, bound.windowBytes);
+            bound.windowBytes -= returned;
+            bound.leader.port.written(owner.loop, bound.number, returned);
+        }
+    }
+
+    void leave() {
+        isLeaving = true;
+    }
+
+    private @Nullable Binding serving() {
+        Binding bound = binding;
+        return bound != null && bound.isStarted && bound.leader.servesConsumers() ? bound : null;
+    }
+
+    // To a leader.
+
+    /** Subscribes if this leader does not know the consumer, and passes on the credit that waited. */
+    void start(Attachment leader) {
+        Binding bound = binding;
+        if (isLeaving) {
+            return;
+        } else if (bound == null || bound.leader != leader) {
+            bound = new Binding(leader, needsCredit);
+            bound.number = leader.port.subscribe(owner.loop, terms(needsCredit), bound);
+            binding = bound;
+        } else if (bound.isStarted) {
+            return;
+        }
+        bound.isStarted = true;
+        if (bound.neededCredit != needsCredit || usesCredit != needsCredit) {
+            leader.port.requireCredit(owner.loop, bound.number, needsCredit);
+        }
+        if (credit > 0) {
+            leader.port.credit(owner.loop, bound.number, credit, drains);
+        }
+    }
+
+    /**
+     * Its part of a resumption. One that is leaving needs credit, and gets none.
+     *
+     * @param isSuspendedThere whether its last subscription was at this leader, over a lane that broke
+     */
+    Resumption.Consumer resume(Attachment leader, boolean isSuspendedThere) {
+        Binding last = binding;
+        Binding next = new Binding(leader, usesCredit || isLeaving);
+        next.replaces = last == null || !isSuspendedThere ? 0 : last.number == 0 ? last.replaces : last.number;
+        binding = next;
+        return new Resumption.Consumer(terms(next.neededCredit), next, servedEpoch, subscribedMillis, next.replaces);
+    }
+
+    void resumed(long numberThere) {
+        Objects.requireNonNull(binding).number = numberThere;
+    }
+
+    private Subscription terms(boolean withCredit) {
+        return new Subscription(
+                terms.tag(), terms.noAck(), terms.exclusive(), terms.prefetch(), withCredit, terms.priority());
+    }
+
+    // The end.
+
+    /** Tells the session that no leader serves the consumer. */
+    void fail(boolean isDeleted) {
+        Loop loop = owner.loop;
+        if (!isAccepted) {
+            loop.send(
+                    loop,
+                    subscriber::subscribed,
+                    isDeleted ? ConsumeOutcome.QUEUE_DELETED : ConsumeOutcome.QUEUE_UNREACHABLE);
+        } else if (!isLeaving) {
+            loop.send(
+                    loop,
+                    subscriber::cancelled,
+                    isDeleted ? Subscriber.Cancellation.QUEUE_DELETED : Subscriber.Cancellation.QUEUE_UNREACHABLE);
+        }
+    }
+
+    /** The subscription at one leader. */
+    private final class Binding implements Subscriber {
+        final Attachment leader;
+
+        /** As the subscription said. */
+        final boolean neededCredit;
+
+        long number;
+        long replaces;
+        boolean isStarted;
+
+        /** Delivered by this leader, and not returned to it as written. */
+        int windowBytes;
+
+        Binding(Attachment leader, boolean neededCredit) {
+            this.leader = leader;
+            this.neededCredit = neededCredit;
+        }
+
+        @Override
+        public void subscribed(ConsumeOutcome outcome) {
+            if (leader.hasEnded()) {
+                return;
+            } else if (outcome == ConsumeOutcome.QUEUE_UNREACHABLE && leader.phase != Phase.DIRECT) {
+                owner.resigned(leader);
+                return;
+            }
+            isAccepted = outcome == ConsumeOutcome.ACCEPTED;
+            if (isAccepted || owner.consumers.remove(FailoverConsumer.this)) {
+                subscriber.subscribed(outcome);
+            }
+        }
+
+        @Override
+        public void delivered(Delivery delivery) {
+            if (leader.hasEnded()) {
+                discard(delivery);
+                return;
+            }
+            credit -= usesCredit && credit > 0 ? 1 : 0;
+            windowBytes += delivery.message().footprint();
+            servedEpoch = owner.epoch();
+            subscriber.delivered(terms.noAck() ? delivery : owner.settlements.hold(delivery, FailoverConsumer.this));
+        }
+
+        /** The credit for it belongs to the next leader. */
+        private void discard(Delivery delivery) {
+            if (terms.noAck()) {
+                owner.queue.origins().drops().count(DropReason.CONSUMER_GONE, owner.queue.record(), 1);
+            } else {
+                leader.port.settle(owner.loop, Settlement.RELEASE, delivery);
+            }
+        }
+
+        @Override
+        public void wantsCredit() {
+            if (!leader.hasEnded() && !isLeaving && !hasAskedForCredit) {
+                hasAskedForCredit = true;
+                subscriber.wantsCredit();
+            }
+        }
+
+        @Override
+        public void creditReturned(int count) {
+            if (!leader.hasEnded()) {
+                credit -= count;
+                subscriber.creditReturned(count);
+            }
+        }
+
+        @Override
+        public void creditRequired(boolean required) {
+            if (!leader.hasEnded()) {
+                usesCredit = required;
+                subscriber.creditRequired(required);
+            }
+        }
+
+        @Override
+        public void cancelled(Cancellation why) {
+            if (leader.hasEnded()) {
+                return;
+            }
+            boolean isDirect = leader.phase == Phase.DIRECT;
+            if (why == Cancellation.QUEUE_DELETED || (why == Cancellation.QUEUE_UNREACHABLE && isDirect)) {
+                owner.consumers.remove(FailoverConsumer.this);
+                subscriber.cancelled(why);
+                return;
+            }
+            owner.resigned(leader);
+            if (isDirect) {
+                owner.loop.schedule(this::cancelIfStillDirect, CATALOG_LAG_MILLIS);
+            }
+        }
+
+        private void cancelIfStillDirect() {
+            if (leader.phase == Phase.DIRECT && owner.consumers.remove(FailoverConsumer.this)) {
+                fail(false);
+            }
+        }
+    }
+}

@@ -1,0 +1,350 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.DeleteRequest;
+import io.jumpmq.broker.queue.DeleteResult;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.Fetched;
+import io.jumpmq.broker.queue.HomeCongestion;
+import io.jumpmq.broker.queue.Publication;
+import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.QueueLag;
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.QueueStat;
+import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.Subscriber;
+import io.jumpmq.broker.queue.Subscription;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The port of a queue in a cluster, for the queue's whole life. It passes work to the leader that the catalog names. Once the queue has
+ * a replica set, each loop keeps its unanswered work in an {@link OriginQueue}, so that a change of leader is only a pause.
+ */
+public final class FailoverQueue implements QueuePort {
+    /** How long clients wait for a queue that has no working leader. */
+    public static final long TIMEOUT_MILLIS = 30_000;
+
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private final QueueRecord record;
+    private final Origins origins;
+
+    /** By loop. Null until that loop has something to keep. */
+    private final AtomicReferenceArray<@Nullable OriginQueue> byLoop;
+
+    /** How many loops keep a full window of publishes. */
+    private final AtomicInteger fullWindows = new AtomicInteger();
+
+    private volatile Route route;
+
+    /** When a loop first found the queue without a working leader. */
+    private volatile long downSinceMillis = NEVER;
+
+    public FailoverQueue(QueueRecord record, Route route, Origins origins) {
+        this.record = record;
+        this.route = route;
+        this.origins = origins;
+        this.byLoop = new AtomicReferenceArray<>(origins.loops().size());
+    }
+
+    // The leader.
+
+    /** Any thread. */
+    public Route route() {
+        return route;
+    }
+
+    /** The catalog has another leader or replica set. On the catalog's loop. */
+    public void follow(Route next) {
+        Route before = route;
+        route = next;
+        boolean isNewEpoch = next.epoch() != before.epoch()
+                || !before.leadsTo(next.site())
+                || (before.replicas() == null && next.replicas() != null);
+        if (isNewEpoch) {
+            noteUp();
+        }
+        for (Origins.OriginLoop origin : origins.loops()) {
+            origin.loop.submit(
+                    loop -> {
+                        OriginQueue queue = byLoop.get(loop.index());
+                        if (queue != null) {
+                            queue.follow(route);
+                        } else if (isNewEpoch && next.replicas() != null) {
+                            new EmptyResumption(this, origin).send();
+                        }
+                    },
+                    origin.loop);
+        }
+    }
+
+    /** A loop's lane to a node has closed. Call this on that loop, before failing the work that the lane carried. */
+    public void laneLost(Loop from, NodeId node) {
+        if (route.node().equals(node)) {
+            noteDown(from.nowMillis());
+        }
+        OriginQueue queue = byLoop.get(from.index());
+        if (queue != null) {
+            queue.laneLost(node);
+        }
+    }
+
+    /** A loop has a new lane to a node. Any thread. */
+    public void laneOpened(NodeId node) {
+        if (route.node().equals(node)) {
+            noteUp();
+        }
+    }
+
+    /** The leader works, or may again: the next failure starts a new timeout. */
+    void noteUp() {
+        downSinceMillis = NEVER;
+    }
+
+    /** Returns for how long the queue has been down. */
+    long noteDown(long nowMillis) {
+        long since = Math.min(downSinceMillis, nowMillis);
+        downSinceMillis = since;
+        return nowMillis - since;
+    }
+
+    QueueRecord record() {
+        return record;
+    }
+
+    Origins origins() {
+        return origins;
+    }
+
+    boolean isUsedBy(Loop loop) {
+        return byLoop.get(loop.index()) != null;
+    }
+
+    private OriginQueue on(Loop loop) {
+        OriginQueue queue = byLoop.get(loop.index());
+        if (queue == null) {
+            queue = new OriginQueue(this, origins.loops().get(loop.index()));
+            byLoop.set(loop.index(), queue);
+        }
+        return queue;
+    }
+
+    /** The leader, if this loop has nothing to keep or to wait for; else null. */
+    private @Nullable QueuePort direct(Loop from) {
+        Route now = route;
+        return now.replicas() == null && !isUsedBy(from) ? now.port() : null;
+    }
+
+    // Publishing.
+
+    @Override
+    public void publish(Loop from, Message message) {
+        QueuePort direct = direct(from);
+        if (direct != null) {
+            direct.publish(from, message);
+        } else {
+            on(from).publishes.add(message, null);
+        }
+    }
+
+    @Override
+    public void publish(Loop from, Publication publication) {
+        QueuePort direct = direct(from);
+        if (direct != null) {
+            direct.publish(from, publication);
+        } else {
+            on(from).publishes.add(publication.message(), publication);
+        }
+    }
+
+    void countFullWindows(int change) {
+        fullWindows.addAndGet(change);
+    }
+
+    @Override
+    public @Nullable HomeCongestion congestion() {
+        Route now = route;
+        HomeCongestion atLeader = now.port().congestion();
+        if (atLeader != null || now.replicas() == null) {
+            return atLeader;
+        }
+        return fullWindows.get() > 0 || (origins.isMemorySpent() && keepsPublishes()) ? HomeCongestion.BUSY : null;
+    }
+
+    private boolean keepsPublishes() {
+        for (int loop = 0; loop < byLoop.length(); loop++) {
+            OriginQueue queue = byLoop.get(loop);
+            if (queue != null && !queue.publishes.isEmpty()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public boolean isThrottled() {
+        return route.port().isThrottled();
+    }
+
+    @Override
+    public boolean isHere() {
+        return route.isHere();
+    }
+
+    // Consuming.
+
+    @Override
+    public long subscribe(Loop from, Subscription terms, Subscriber subscriber) {
+        return on(from).consumers.subscribe(terms, subscriber);
+    }
+
+    @Override
+    public void credit(Loop from, long consumer, int count, boolean drain) {
+        FailoverConsumer known = on(from).consumers.get(consumer);
+        if (known != null) {
+            known.credit(count, drain);
+        }
+    }
+
+    @Override
+    public void requireCredit(Loop from, long consumer, boolean required) {
+        FailoverConsumer known = on(from).consumers.get(consumer);
+        if (known != null) {
+            known.requireCredit(required);
+        }
+    }
+
+    @Override
+    public void written(Loop from, long consumer, int bytes) {
+        FailoverConsumer known = on(from).consumers.get(consumer);
+        if (known != null) {
+            known.written(bytes);
+        }
+    }
+
+    @Override
+    public void unsubscribe(Loop from, long consumer, Receiver<Long> ended) {
+        on(from).consumers.unsubscribe(consumer, ended);
+    }
+
+    @Override
+    public void close(
+            Loop from, List<Long> consumers, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed) {
+        on(from).consumers.close(consumers, unsettled, exit, closed);
+    }
+
+    @Override
+    public boolean serves(long consumer) {
+        OriginQueue queue = byLoop.get(Consumers.loopOf(consumer, byLoop.length()));
+        FailoverConsumer known = queue == null ? null : queue.consumers.get(consumer);
+        return known != null && known.isServed();
+    }
+
+    @Override
+    public void annotate(Loop from, Delivery delivery, MessageHeader header) {
+        on(from).settlements.annotate(delivery, header);
+    }
+
+    @Override
+    public void settle(Loop from, Settlement how, Delivery delivery) {
+        on(from).settlements.settle(how, delivery);
+    }
+
+    @Override
+    public void settle(Loop from, Settlement how, List<Delivery> deliveries) {
+        on(from).settlements.settle(how, deliveries);
+    }
+
+    @Override
+    public boolean watchSettlement(Loop from, Delivery delivery, Receiver<Boolean> safe) {
+        return record.settings().quorum()
+                && !record.isDeleted()
+                && on(from).settlements.watch(delivery, safe);
+    }
+
+    // Requests.
+
+    @Override
+    public void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {
+        on(from).requests.get(noAck, answer);
+    }
+
+    @Override
+    public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
+        on(from).requests.sendAtMostOnce((leader, reply) -> leader.purge(from, reply), answer);
+    }
+
+    @Override
+    public void stat(Loop from, Receiver<QueueReply<QueueStat>> answer) {
+        QueuePort direct = direct(from);
+        if (direct != null) {
+            direct.stat(from, answer);
+        } else {
+            on(from).requests.sendUntilAnswered((leader, reply) -> leader.stat(from, reply), answer);
+        }
+    }
+
+    @Override
+    public void statNow(Loop from, Receiver<QueueReply<QueueStat>> answer) {
+        route.port().stat(from, answer);
+    }
+
+    @Override
+    public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
+        on(from).requests.sendUntilAnswered((leader, reply) -> leader.delete(from, request, reply), answer);
+    }
+
+    /** A new leader starts a new lease, so this is not repeated. */
+    @Override
+    public void touch(Loop from) {
+        route.port().touch(from);
+    }
+
+    // The queue as a whole.
+
+    @Override
+    public String name() {
+        return record.name();
+    }
+
+    @Override
+    public QueueFigures figures() {
+        return route.port().figures();
+    }
+
+    @Override
+    public QueueLag lag() {
+        return route.port().lag();
+    }
+
+    @Override
+    public void settingsChanged(Loop from) {
+        route.port().settingsChanged(from);
+    }
+
+    /** Ends the work that waits for a leader. The leader's node discards the messages. */
+    @Override
+    public void deleted(Loop from) {
+        for (int index = 0; index < byLoop.length(); index++) {
+            OriginQueue queue = byLoop.get(index);
+            if (queue != null) {
+                from.send(queue.loop, OriginQueue::deleted, queue);
+            }
+        }
+    }
+
+    @Override
+    public String toString() {
+        return record.toString();
+    }
+}

@@ -1,0 +1,413 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Resumption;
+import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.cluster.failover.Attachment.Phase;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One loop's work for one queue. Four parts keep that work; this class gives them an {@link Attachment} to send it to, and decides
+ * how long they wait for one.
+ *
+ * <p>A quorum queue is waited for until it has been down for {@link FailoverQueue#TIMEOUT_MILLIS}; a classic queue only across a
+ * hand-over. After that, each new piece of work gets one attempt, and fails with it.
+ */
+final class OriginQueue {
+    private static final long CHECKPOINT_MILLIS = 100;
+
+    /** An idle loop asks for a new position after this long, so that a resend does not make the leader read an old backlog. */
+    private static final long STALE_POSITION_MILLIS = 10_000;
+
+    /** A time without an open attachment. */
+    private static final class Pause {
+        final long startMillis;
+        long delayMillis = Retries.FIRST_DELAY_MILLIS;
+        boolean isRetryScheduled;
+
+        Pause(long startMillis) {
+            this.startMillis = startMillis;
+        }
+    }
+
+    final FailoverQueue queue;
+    final Loop loop;
+    final Origins.OriginLoop origin;
+    final Publishes publishes;
+    final Consumers consumers;
+    final Settlements settlements;
+    final Requests requests;
+
+    private Route route;
+    private @Nullable Attachment attachment;
+    private @Nullable Pause pause;
+
+    /** The leader whose lane broke; it keeps this loop's consumers suspended for a moment. */
+    private @Nullable LeaderPort interrupted;
+
+    /** Whether a leader has resigned or is starting, so that even a classic queue is worth waiting for. */
+    private boolean expectsLeader;
+
+    /** The epoch of the leader that last knew this loop's deliveries. */
+    private long epoch;
+
+    /** No publish that is sent from now on gets a lower position. */
+    private long position;
+
+    private long positionMillis;
+    private boolean isCheckpointScheduled;
+
+    OriginQueue(FailoverQueue queue, Origins.OriginLoop origin) {
+        this.queue = queue;
+        this.origin = origin;
+        this.loop = origin.loop;
+        this.route = queue.route();
+        this.attachment = route.replicas() == null ? new Attachment(route, Phase.DIRECT) : null;
+        this.publishes = new Publishes(this);
+        this.consumers = new Consumers(this);
+        this.settlements = new Settlements(this);
+        this.requests = new Requests(this);
+    }
+
+    // For the parts.
+
+    @Nullable Attachment attachment() {
+        return attachment;
+    }
+
+    long epoch() {
+        return epoch;
+    }
+
+    long position() {
+        return position;
+    }
+
+    /** Work waits for a leader: resumes, unless an attempt is in flight or scheduled. */
+    void requireLeader() {
+        if (attachment == null && (pause == null || !pause.isRetryScheduled)) {
+            resume();
+        }
+    }
+
+    /** Ends an attachment that has been idle for long, before it is used for a publish. */
+    void dropIfStale() {
+        if (loop.nowMillis() - positionMillis > STALE_POSITION_MILLIS && pause == null && isIdle()) {
+            detach();
+        }
+    }
+
+    private boolean isIdle() {
+        return publishes.isEmpty() && consumers.isEmpty() && settlements.isEmpty() && requests.isEmpty();
+    }
+
+    // Events.
+
+    /** The catalog has changed. */
+    void follow(Route next) {
+        Route before = route;
+        route = next;
+        Attachment current = attachment;
+        boolean isSameLeader = before.leadsTo(next.site());
+        if (next.replicas() == null) {
+            if (!isSameLeader) { // A node of an earlier version has moved the queue.
+                giveUp();
+                attachment = new Attachment(next, Phase.DIRECT);
+            }
+        } else if (!isSameLeader) {
+            changeLeader();
+        } else if (current != null && current.phase == Phase.DIRECT) {
+            enrol(current);
+        } else if (next.epoch() != before.epoch()) {
+            if (current == null) {
+                resume();
+            } else {
+                checkpoint(); // Fails if the node has replaced its leader.
+            }
+        }
+    }
+
+    private void changeLeader() {
+        Attachment current = attachment;
+        expectsLeader = route.followsHandOver();
+        if (current != null && expectsLeader) {
+            drainBriefly(current);
+            return;
+        }
+        if (expectsLeader || isQuorum()) {
+            detach();
+        } else {
+            giveUp();
+        }
+        resume();
+    }
+
+    /** The catalog has deleted the queue. */
+    void deleted() {
+        Attachment current = attachment;
+        if (current == null) {
+            giveUp();
+        } else if (current.phase != Phase.DIRECT) {
+            drainBriefly(current);
+        }
+    }
+
+    void laneLost(NodeId node) {
+        Attachment current = attachment;
+        if (current == null || !current.node.equals(node)) {
+            return;
+        }
+        if (current.phase == Phase.DIRECT) {
+            settlements.fail();
+        } else {
+            interrupted = current.port;
+            retry();
+        }
+    }
+
+    /** The leader has refused work: waits for its last answers, then looks for the next leader. */
+    void resigned(Attachment leader) {
+        leader.hasResigned = true;
+        if (leader.phase == Phase.OPEN) {
+            drain(leader);
+        }
+    }
+
+    // Attaching.
+
+    private void resume() {
+        pause().isRetryScheduled = false;
+        Attachment next = new Attachment(route, Phase.RESUMING);
+        attachment = next;
+        List<FailoverConsumer> resumed = consumers.toResume();
+        List<Settlements.Held> claimed = settlements.toClaim();
+        Resumption resumption = new Resumption(
+                origin.origin,
+                publishes.resendFrom(),
+                resumed.stream()
+                        .map(consumer -> consumer.resume(next, next.port == interrupted))
+                        .toList(),
+                Settlements.claims(claimed, resumed, epoch),
+                Resumption.Replaced.NOTHING);
+        next.port.resume(loop, resumption, reply -> {
+            if (!(reply instanceof QueueReply.Answered<Resumed> answered)) {
+                refused(next, reply);
+            } else if (next.hasEnded()) {
+                giveBack(next.port, answered.value().consumers(), settlements.granted(claimed, answered.value()));
+            } else {
+                consumers.resumed(resumed, answered.value());
+                settlements.resumed(next.port, claimed, resumption.claims(), answered.value());
+                open(next, answered.value());
+            }
+        });
+    }
+
+    private void refused(Attachment leader, QueueReply<?> reply) {
+        if (!leader.hasEnded()) {
+            expectsLeader |= reply instanceof QueueReply.NotLeader<?>;
+            retry();
+        }
+    }
+
+    /** The queue has got its first replica set, and keeps its leader for now. */
+    private void enrol(Attachment leader) {
+        pause();
+        leader.phase = Phase.ENROLLING;
+        leader.port.resume(loop, EmptyResumption.of(origin.origin), reply -> {
+            if (leader.hasEnded()) {
+                return;
+            } else if (reply instanceof QueueReply.Answered<Resumed> answered) {
+                open(leader, answered.value());
+            } else {
+                drain(leader);
+            }
+        });
+    }
+
+    private void open(Attachment leader, Resumed resumed) {
+        epoch = resumed.epoch();
+        interrupted = null;
+        notePosition(resumed.nextPosition());
+        if (leader.hasResigned) {
+            drain(leader);
+            consumers.sendDepartures();
+            return;
+        }
+        leader.phase = Phase.OPEN;
+        pause = null;
+        expectsLeader = false;
+        queue.noteUp();
+        publishes.sendWaiting(leader);
+        settlements.sendWaiting(leader);
+        consumers.sendWaiting(leader);
+        requests.sendWaiting(leader);
+    }
+
+    // Checkpoints.
+
+    /** Something was sent that the leader has to make safe. */
+    void checkpointSoon() {
+        if (!isCheckpointScheduled) {
+            isCheckpointScheduled = true;
+            loop.schedule(
+                    () -> {
+                        isCheckpointScheduled = false;
+                        checkpoint();
+                    },
+                    CHECKPOINT_MILLIS);
+        }
+    }
+
+    /** Asks the leader to answer when all that was sent is safe. */
+    void checkpoint() {
+        Attachment leader = attachment;
+        if (leader == null || leader.phase != Phase.OPEN) {
+            return;
+        }
+        long settled = settlements.sentCount();
+        long sentInEpoch = route.epoch();
+        leader.port.checkpoint(loop, reply -> {
+            if (leader.hasEnded()) {
+                return;
+            } else if (reply instanceof QueueReply.Answered<Long> next) {
+                epoch = Math.max(epoch, sentInEpoch);
+                notePosition(next.value());
+                settlements.safe(settled);
+            } else {
+                resigned(leader);
+            }
+        });
+    }
+
+    private void notePosition(long next) {
+        position = next;
+        positionMillis = loop.nowMillis();
+    }
+
+    // Detaching.
+
+    /** As {@link #resigned}, when another leader is already waiting or there will be none. */
+    private void drainBriefly(Attachment leader) {
+        leader.hasResigned = true;
+        if (leader.takesWork()) {
+            drain(leader);
+        }
+        loop.schedule(
+                () -> {
+                    if (!leader.hasEnded()) {
+                        retry();
+                    }
+                },
+                Retries.LEADER_WAIT_MILLIS);
+    }
+
+    private void drain(Attachment leader) {
+        pause();
+        expectsLeader = true;
+        leader.hasResigned = true;
+        leader.phase = Phase.DRAINING;
+        leader.port.stat(loop, reply -> {
+            leader.isDrained = true;
+            answered(leader);
+        });
+    }
+
+    /** A leader has answered a publish or a request, which may have been its last answer. */
+    void answered(Attachment leader) {
+        if (leader.isDrained && !leader.hasEnded() && !publishes.isInFlight() && !requests.isInFlight()) {
+            retry();
+        }
+    }
+
+    /** Ends the attachment, and schedules the next attempt if the work may wait for it. */
+    private void retry() {
+        Pause current = pause();
+        detach();
+        long now = loop.nowMillis();
+        boolean mayWait = isQuorum() || expectsLeader || route.awaitsHandOver();
+        if (queue.record().isDeleted()
+                || !mayWait
+                || queue.noteDown(now) >= FailoverQueue.TIMEOUT_MILLIS
+                || (isIdle() && now - current.startMillis >= Retries.LEADER_WAIT_MILLIS)) {
+            giveUp();
+            return;
+        }
+        current.isRetryScheduled = true;
+        loop.schedule(
+                () -> {
+                    if (pause == current && attachment == null) {
+                        resume();
+                    }
+                },
+                current.delayMillis);
+        current.delayMillis = Retries.after(current.delayMillis);
+    }
+
+    private Pause pause() {
+        if (pause != null) {
+            return pause;
+        }
+        Pause started = new Pause(loop.nowMillis());
+        pause = started;
+        loop.schedule(
+                () -> {
+                    if (pause == started) {
+                        giveUp();
+                    }
+                },
+                FailoverQueue.TIMEOUT_MILLIS);
+        return started;
+    }
+
+    private void detach() {
+        Attachment leader = attachment;
+        if (leader == null) {
+            return;
+        }
+        if (leader.hasConsumers()) {
+            giveBack(leader.port, consumers.numbersAt(leader), settlements.atLeader());
+        }
+        if (leader.phase != Phase.DIRECT) {
+            leader.port.detach(loop);
+        }
+        leader.phase = Phase.ENDED;
+        attachment = null;
+        publishes.detached();
+        requests.detached();
+        settlements.detached();
+        consumers.detached();
+    }
+
+    /** Frees what a former leader, and the lane to it, may still keep for this loop. */
+    private void giveBack(LeaderPort leader, List<Long> numbers, List<Delivery> deliveries) {
+        if (!numbers.isEmpty()) {
+            leader.close(loop, numbers, List.of(), ConsumerExit.INTERRUPTED, closed -> {});
+        }
+        if (!deliveries.isEmpty()) {
+            leader.settle(loop, Settlement.RELEASE, deliveries);
+        }
+    }
+
+    /** Fails all work, by the rules for a queue that is down or deleted. */
+    private void giveUp() {
+        detach();
+        pause = null;
+        expectsLeader = false;
+        boolean isDeleted = queue.record().isDeleted();
+        publishes.fail(isDeleted);
+        settlements.fail();
+        consumers.fail(isDeleted);
+        requests.fail();
+    }
+
+    private boolean isQuorum() {
+        return queue.record().settings().quorum();
+    }
+}

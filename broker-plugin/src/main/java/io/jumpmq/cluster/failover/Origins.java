@@ -1,0 +1,79 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.queue.Origin;
+import io.jumpmq.metrics.DropCounters;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
+
+/** This node's event loops as origins, and what they share across queues. */
+public final class Origins {
+    /** A loop reports its kept messages to the memory budget in steps of this size. */
+    private static final long REPORT_BYTES = 64 << 10;
+
+    private final List<OriginLoop> loops;
+    private final MemoryBudget memory;
+    private final DropCounters drops;
+    private final LongAdder resent = new LongAdder();
+
+    /** One origin. */
+    final class OriginLoop {
+        final Loop loop;
+        final Origin origin;
+        private long keptBytes;
+        private long reportedBytes;
+
+        private OriginLoop(Loop loop, Origin origin) {
+            this.loop = loop;
+            this.origin = origin;
+        }
+
+        /** Counts so many more bytes of unanswered publishes against the memory budget. */
+        void keep(long bytes) {
+            keptBytes += bytes;
+            long unreported = keptBytes - reportedBytes;
+            if (Math.abs(unreported) >= REPORT_BYTES || (keptBytes == 0 && unreported != 0)) {
+                reportedBytes = keptBytes;
+                memory.add(unreported);
+            }
+        }
+    }
+
+    public Origins(Incarnation self, List<Loop> loops, MemoryBudget memory, DropCounters drops) {
+        this.loops = loops.stream()
+                .map(loop -> new OriginLoop(loop, new Origin(id(self, loop), self.node(), loop.index(), loops.size())))
+                .toList();
+        this.memory = memory;
+        this.drops = drops;
+    }
+
+    private static long id(Incarnation self, Loop loop) {
+        UUID hash = UUID.nameUUIDFromBytes((self + "/" + loop.index()).getBytes(StandardCharsets.UTF_8));
+        return hash.getMostSignificantBits() ^ hash.getLeastSignificantBits();
+    }
+
+    /** How many publishes were sent again after the loss of a leader or a lane. Any thread. */
+    public long resentPublishes() {
+        return resent.sum();
+    }
+
+    void countResent() {
+        resent.increment();
+    }
+
+    List<OriginLoop> loops() {
+        return loops;
+    }
+
+    DropCounters drops() {
+        return drops;
+    }
+
+    boolean isMemorySpent() {
+        return memory.isSpent();
+    }
+}

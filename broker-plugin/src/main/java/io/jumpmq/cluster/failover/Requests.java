@@ -1,0 +1,162 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.Fetched;
+import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.cluster.failover.Attachment.Phase;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** One loop's unanswered requests to one queue. One that may have taken effect is repeated only if that is harmless. */
+final class Requests {
+    /** Sends a request to a leader. */
+    interface Call<R> {
+        void send(LeaderPort leader, Receiver<QueueReply<R>> reply);
+
+        /** The result for the client. */
+        default R accept(R result) {
+            return result;
+        }
+
+        /** A result has come from a former leader. */
+        default void discard(LeaderPort leader, R result) {}
+    }
+
+    private final OriginQueue owner;
+
+    /** In the order of asking. */
+    private final Set<Request<?>> open = new LinkedHashSet<>();
+
+    Requests(OriginQueue owner) {
+        this.owner = owner;
+    }
+
+    boolean isEmpty() {
+        return open.isEmpty();
+    }
+
+    boolean isInFlight() {
+        return open.stream().anyMatch(request -> request.isInFlight);
+    }
+
+    <R> void sendUntilAnswered(Call<R> call, Receiver<QueueReply<R>> answer) {
+        add(new Request<>(call, true, answer));
+    }
+
+    <R> void sendAtMostOnce(Call<R> call, Receiver<QueueReply<R>> answer) {
+        add(new Request<>(call, false, answer));
+    }
+
+    /** A message that was fetched for a lost answer returns to the queue, unless it needed no acknowledgement. */
+    void get(boolean noAck, Receiver<QueueReply<Fetched>> answer) {
+        add(new Request<>(new Get(noAck), !noAck, answer));
+    }
+
+    private final class Get implements Call<Fetched> {
+        private final boolean noAck;
+
+        Get(boolean noAck) {
+            this.noAck = noAck;
+        }
+
+        @Override
+        public void send(LeaderPort leader, Receiver<QueueReply<Fetched>> reply) {
+            leader.get(owner.loop, noAck, reply);
+        }
+
+        @Override
+        public Fetched accept(Fetched fetched) {
+            Delivery delivery = fetched.delivery();
+            return delivery == null || noAck
+                    ? fetched
+                    : new Fetched(owner.settlements.hold(delivery, null), fetched.left());
+        }
+
+        @Override
+        public void discard(LeaderPort leader, Fetched fetched) {
+            if (fetched.delivery() != null && !noAck) {
+                leader.settle(owner.loop, Settlement.RELEASE, fetched.delivery());
+            }
+        }
+    }
+
+    private void add(Request<?> request) {
+        open.add(request);
+        Attachment leader = owner.attachment();
+        if (leader != null && leader.takesWork()) {
+            request.send(leader);
+        } else {
+            owner.requireLeader();
+        }
+    }
+
+    void sendWaiting(Attachment leader) {
+        for (Request<?> request : open) {
+            if (!request.isInFlight) {
+                request.send(leader);
+            }
+        }
+    }
+
+    void detached() {
+        for (Request<?> request : List.copyOf(open)) {
+            if (request.isInFlight && !request.isRepeatable) {
+                request.fail();
+            }
+            request.isInFlight = false;
+        }
+    }
+
+    void fail() {
+        List.copyOf(open).forEach(Request::fail);
+    }
+
+    private final class Request<R> {
+        private final Call<R> call;
+        private final boolean isRepeatable;
+        private final Receiver<QueueReply<R>> answer;
+        private boolean isInFlight;
+
+        Request(Call<R> call, boolean isRepeatable, Receiver<QueueReply<R>> answer) {
+            this.call = call;
+            this.isRepeatable = isRepeatable;
+            this.answer = answer;
+        }
+
+        private void send(Attachment leader) {
+            isInFlight = true;
+            call.send(leader.port, reply -> onReply(leader, reply));
+        }
+
+        private void onReply(Attachment leader, QueueReply<R> reply) {
+            if (leader.hasEnded()) {
+                if (reply instanceof QueueReply.Answered<R> late) {
+                    call.discard(leader.port, late.value());
+                }
+                return;
+            }
+            isInFlight = false;
+            if (reply instanceof QueueReply.Answered<R> answered) {
+                open.remove(this);
+                answer.receive(new QueueReply.Answered<>(call.accept(answered.value())));
+            } else if (leader.phase == Phase.DIRECT) {
+                fail();
+            } else {
+                if (!isRepeatable && reply instanceof QueueReply.Unreachable<R>) {
+                    fail();
+                }
+                owner.resigned(leader);
+            }
+            owner.answered(leader);
+        }
+
+        private void fail() {
+            open.remove(this);
+            owner.loop.send(owner.loop, answer, new QueueReply.Unreachable<>());
+        }
+    }
+}

@@ -1,0 +1,328 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Resumption;
+import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.UnackedDeliveries;
+import io.jumpmq.cluster.failover.Attachment.Phase;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The deliveries that one loop has from one queue, until their settlements are safe. A session knows a delivery by an attempt that
+ * is given here and stays the same; each leader knows it by its own, from the delivery or from a claim.
+ */
+final class Settlements {
+    private static final byte[] EMPTY = {};
+
+    /** A delivery. It does not keep the message. */
+    static final class Held {
+        private final long position;
+        private int attempt;
+
+        /** Whose prefetch it counts against. */
+        private @Nullable FailoverConsumer consumer;
+
+        /** Null until the client settles it. */
+        private @Nullable Settlement how;
+
+        private @Nullable MessageHeader annotation;
+        private @Nullable Receiver<Boolean> watcher;
+
+        /** Whether a leader may have applied its settlement. */
+        private boolean wasSent;
+
+        /** Whether a leader has refused the claim to it, so that its settlement means nothing. */
+        private boolean isVoid;
+
+        private Held(Delivery delivery, @Nullable FailoverConsumer consumer) {
+            this.position = delivery.position();
+            this.attempt = delivery.attempt();
+            this.consumer = consumer;
+        }
+    }
+
+    private final OriginQueue owner;
+
+    /** Not settled by the client, by the session's attempt. */
+    private final UnackedDeliveries<Held> unsettled = new UnackedDeliveries<>();
+
+    /** Settled by the client, and waiting for a leader. */
+    private final List<Held> unsent = new ArrayList<>(0);
+
+    /** Acknowledged or rejected at the leader, and waiting for a checkpoint. Oldest first. */
+    private final ArrayDeque<Held> unsafe = new ArrayDeque<>(0);
+
+    private long sentCount;
+    private boolean isCheckpointDue;
+
+    /** Stands for the message in a settlement, of which a leader reads only position and attempt. */
+    private @Nullable Message stub;
+
+    Settlements(OriginQueue owner) {
+        this.owner = owner;
+    }
+
+    boolean isEmpty() {
+        return unsettled.size() == 0 && unsent.isEmpty() && unsafe.isEmpty();
+    }
+
+    /** Keeps a leader's delivery, and returns the one for the session. */
+    Delivery hold(Delivery delivery, @Nullable FailoverConsumer consumer) {
+        Message message = delivery.message();
+        if (stub == null) {
+            stub = new Message("", EMPTY, message.header(), EMPTY);
+        }
+        int attempt = (int) unsettled.add(new Held(delivery, consumer));
+        return new Delivery(message, delivery.position(), attempt, delivery.acquiredCount(), delivery.deliveryCount());
+    }
+
+    private long tagOf(Delivery delivery) {
+        long last = unsettled.nextTag() - 1;
+        return last - Integer.toUnsignedLong((int) last - delivery.attempt());
+    }
+
+    private Delivery forLeader(long position, int attempt) {
+        return new Delivery(Objects.requireNonNull(stub), position, attempt, 0, 0);
+    }
+
+    private Delivery forLeader(Held held) {
+        return forLeader(held.position, held.attempt);
+    }
+
+    private @Nullable Attachment leader() {
+        Attachment leader = owner.attachment();
+        return leader != null && leader.servesConsumers() ? leader : null;
+    }
+
+    // From the session.
+
+    void annotate(Delivery delivery, MessageHeader header) {
+        Held held = unsettled.get(tagOf(delivery));
+        if (held == null || held.isVoid) {
+            return;
+        }
+        held.annotation = header;
+        Attachment leader = leader();
+        if (leader != null) {
+            leader.port.annotate(owner.loop, forLeader(held), header);
+        }
+    }
+
+    /** See {@link QueuePort#watchSettlement}. */
+    boolean watch(Delivery delivery, Receiver<Boolean> safe) {
+        Attachment leader = owner.attachment();
+        if (leader != null && leader.phase == Phase.DIRECT) {
+            return false;
+        }
+        Held held = unsettled.get(tagOf(delivery));
+        if (held == null) {
+            owner.loop.send(owner.loop, safe, false);
+        } else {
+            held.watcher = safe;
+        }
+        return true;
+    }
+
+    void settle(Settlement how, Delivery delivery) {
+        Attachment leader = leader();
+        Held held = settle(leader, how, delivery);
+        if (leader != null && held != null) {
+            leader.port.settle(owner.loop, how, forLeader(held));
+        }
+    }
+
+    void settle(Settlement how, List<Delivery> deliveries) {
+        Attachment leader = leader();
+        List<Delivery> toSend = new ArrayList<>(deliveries.size());
+        for (Delivery delivery : deliveries) {
+            Held held = settle(leader, how, delivery);
+            if (held != null) {
+                toSend.add(forLeader(held));
+            }
+        }
+        if (leader != null && !toSend.isEmpty()) {
+            leader.port.settle(owner.loop, how, toSend);
+        }
+    }
+
+    /** Records a settlement. Returns the delivery, or null if no leader is to hear of it. */
+    private @Nullable Held settle(@Nullable Attachment leader, Settlement how, Delivery delivery) {
+        boolean isDeferred = how == Settlement.DEFER;
+        Held held = isDeferred ? unsettled.get(tagOf(delivery)) : unsettled.take(tagOf(delivery));
+        if (held == null) {
+            return null;
+        }
+        held.consumer = null;
+        if (isDeferred) {
+            return held.isVoid ? null : held;
+        }
+        held.how = how;
+        if (held.isVoid) {
+            report(held, false);
+            return null;
+        } else if (leader == null) {
+            unsent.add(held);
+            owner.requireLeader();
+        } else if (leader.phase != Phase.DIRECT) {
+            sent(held, how);
+        }
+        return held;
+    }
+
+    /** Forgets the deliveries of a channel that closes, and returns them as the last leader knows them. */
+    List<Delivery> take(List<Delivery> deliveries) {
+        List<Delivery> taken = new ArrayList<>(deliveries.size());
+        for (Delivery delivery : deliveries) {
+            Held held = unsettled.take(tagOf(delivery));
+            if (held != null) {
+                report(held, false);
+                if (!held.isVoid) {
+                    taken.add(forLeader(held));
+                }
+            }
+        }
+        return taken;
+    }
+
+    // Safety.
+
+    private void sent(Held held, Settlement how) {
+        if (!how.isFinal()) {
+            report(held, false);
+            return;
+        }
+        held.wasSent = true;
+        unsafe.add(held);
+        sentCount++;
+        if (held.watcher == null) {
+            owner.checkpointSoon();
+        } else if (!isCheckpointDue) {
+            isCheckpointDue = true;
+            owner.loop.send(owner.loop, Settlements::checkpoint, this); // After the rest of the commit.
+        }
+    }
+
+    private void checkpoint() {
+        isCheckpointDue = false;
+        owner.checkpoint();
+    }
+
+    /** How many final settlements were sent so far. */
+    long sentCount() {
+        return sentCount;
+    }
+
+    /** The first so many final settlements are safe. */
+    void safe(long count) {
+        while (unsafe.size() > sentCount - count) {
+            report(unsafe.remove(), true);
+        }
+    }
+
+    private void report(Held held, boolean isSafe) {
+        if (held.watcher != null) {
+            owner.loop.send(
+                    owner.loop, held.watcher, isSafe || owner.queue.record().isDeleted());
+        }
+    }
+
+    // A change of leader.
+
+    /** The deliveries that the attached leader still has out. */
+    List<Delivery> atLeader() {
+        return toClaim().stream().map(this::forLeader).toList();
+    }
+
+    void detached() {
+        unsent.addAll(0, unsafe);
+        unsafe.clear();
+    }
+
+    List<Held> toClaim() {
+        List<Held> all = new ArrayList<>(unsent);
+        unsettled.forEach((tag, held) -> all.add(held));
+        all.removeIf(held -> held.isVoid);
+        return all;
+    }
+
+    static List<Resumption.Claim> claims(List<Held> claimed, List<FailoverConsumer> consumers, long epoch) {
+        Map<FailoverConsumer, Integer> indexes = new HashMap<>();
+        consumers.forEach(consumer -> indexes.put(consumer, indexes.size()));
+        return claimed.stream()
+                .map(held -> new Resumption.Claim(
+                        epoch, held.position, indexes.getOrDefault(held.consumer, Resumption.Claim.NO_CONSUMER)))
+                .toList();
+    }
+
+    /** The claims that a leader has granted, as it knows them. */
+    List<Delivery> granted(List<Held> claimed, Resumed answer) {
+        List<Delivery> granted = new ArrayList<>();
+        for (int i = 0; i < claimed.size(); i++) {
+            int attempt = answer.attempts().get(i);
+            if (Resumed.isGranted(attempt)) {
+                granted.add(forLeader(claimed.get(i).position, attempt));
+            }
+        }
+        return granted;
+    }
+
+    void resumed(LeaderPort leader, List<Held> claimed, List<Resumption.Claim> claims, Resumed answer) {
+        for (int i = 0; i < claimed.size(); i++) {
+            Held held = claimed.get(i);
+            held.attempt = answer.attempts().get(i);
+            held.isVoid = !Resumed.isGranted(held.attempt);
+            if (held.isVoid) {
+                continue;
+            }
+            if (held.annotation != null) {
+                leader.annotate(owner.loop, forLeader(held), held.annotation);
+            }
+            boolean wasDeferredSince = held.how == null
+                    && held.consumer == null
+                    && claims.get(i).consumer() != Resumption.Claim.NO_CONSUMER;
+            if (wasDeferredSince) {
+                leader.settle(owner.loop, Settlement.DEFER, forLeader(held));
+            }
+        }
+    }
+
+    void sendWaiting(Attachment leader) {
+        if (!unsafe.isEmpty()) {
+            owner.checkpoint(); // For those that were sent while the queue got its replica set.
+        }
+        Map<Settlement, List<Delivery>> byKind = new LinkedHashMap<>();
+        for (Held held : unsent) {
+            Settlement how = Objects.requireNonNull(held.how);
+            if (!held.isVoid) {
+                byKind.computeIfAbsent(how, unused -> new ArrayList<>()).add(forLeader(held));
+                sent(held, how);
+            } else if (held.wasSent && held.attempt == Resumed.GONE) {
+                held.isVoid = false; // An earlier leader applied it, which is safe once this one's log is.
+                sent(held, how);
+            } else {
+                report(held, false);
+            }
+        }
+        unsent.clear();
+        byKind.forEach((how, deliveries) -> leader.port.settle(owner.loop, how, deliveries));
+    }
+
+    /** No leader knows the deliveries any more. */
+    void fail() {
+        unsent.forEach(held -> report(held, false));
+        unsent.clear();
+        unsettled.takeUpTo(unsettled.nextTag() - 1, (tag, held) -> report(held, false));
+    }
+}

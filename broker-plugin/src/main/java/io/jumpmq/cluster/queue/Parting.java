@@ -1,0 +1,30 @@
+package io.jumpmq.cluster.queue;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.LeaderPort;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Consumers of another node that leave one leader, and the deliveries that return to it. */
+final class Parting {
+    final LeaderPort leader;
+
+    /** The leader's numbers, by those on the other node. */
+    final Map<Long, Long> consumers = new LinkedHashMap<>();
+
+    final List<Delivery> deliveries = new ArrayList<>();
+
+    Parting(LeaderPort leader) {
+        this.leader = leader;
+    }
+
+    /** Ends the subscriptions and requeues the deliveries, in one step. */
+    void close(Loop from, ConsumerExit exit, Receiver<Integer> closed) {
+        leader.close(from, List.copyOf(consumers.values()), deliveries, exit, closed);
+    }
+}

@@ -1,0 +1,105 @@
+package io.jumpmq.cluster.queue;
+
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.Origin;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Resumption;
+import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.cluster.link.Wire;
+import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntSupplier;
+
+/** Encodes a {@link Resumption} and its answer. Consumers are known by their numbers on the origin's node. */
+final class ResumptionCodec {
+    /**
+     * A resumption as it arrives.
+     *
+     * @param lane rises with each lane that the origin opens to this node
+     * @param outlivesLane whether the origin will resume again if this lane breaks
+     */
+    record Received(
+            Origin origin,
+            long lane,
+            boolean outlivesLane,
+            long resendFrom,
+            List<ReceivedConsumer> consumers,
+            List<Resumption.Claim> claims) {}
+
+    /** As {@link Resumption.Consumer}. */
+    record ReceivedConsumer(long number, Subscription terms, long servedEpoch, long subscribedMillis, long replaces) {}
+
+    private ResumptionCodec() {}
+
+    static void write(ByteBuf out, Resumption resumption, long lane, boolean outlivesLane, List<Long> numbers) {
+        Origin origin = resumption.origin();
+        out.writeLong(origin.id()).writeInt(origin.loop()).writeInt(origin.loops());
+        out.writeLong(lane).writeBoolean(outlivesLane).writeLong(resumption.resendFrom());
+        out.writeInt(numbers.size());
+        for (int i = 0; i < numbers.size(); i++) {
+            Resumption.Consumer consumer = resumption.consumers().get(i);
+            write(out.writeLong(numbers.get(i)), consumer.terms());
+            out.writeLong(consumer.servedEpoch()).writeLong(consumer.subscribedMillis());
+            out.writeLong(consumer.replaces());
+        }
+        out.writeInt(resumption.claims().size());
+        for (Resumption.Claim claim : resumption.claims()) {
+            out.writeLong(claim.epoch()).writeLong(claim.position()).writeInt(claim.consumer());
+        }
+    }
+
+    static Received read(ByteBuf in, NodeId peer) {
+        Origin origin = new Origin(in.readLong(), peer, in.readInt(), in.readInt());
+        long lane = in.readLong();
+        boolean outlivesLane = in.readBoolean();
+        long resendFrom = in.readLong();
+        List<ReceivedConsumer> consumers = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            consumers.add(
+                    new ReceivedConsumer(in.readLong(), readTerms(in), in.readLong(), in.readLong(), in.readLong()));
+        }
+        List<Resumption.Claim> claims = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            claims.add(new Resumption.Claim(in.readLong(), in.readLong(), in.readInt()));
+        }
+        return new Received(origin, lane, outlivesLane, resendFrom, consumers, claims);
+    }
+
+    static void write(ByteBuf out, Subscription terms) {
+        Wire.writeString(out, terms.tag());
+        out.writeBoolean(terms.noAck());
+        out.writeBoolean(terms.exclusive());
+        out.writeInt(terms.prefetch());
+        out.writeBoolean(terms.needsCredit());
+        out.writeInt(terms.priority());
+    }
+
+    static Subscription readTerms(ByteBuf in) {
+        return new Subscription(
+                Wire.readString(in), in.readBoolean(), in.readBoolean(), in.readInt(), in.readBoolean(), in.readInt());
+    }
+
+    /** Says only what was granted: the origin has its own numbers, and both ends count a granted claim as a delivery. */
+    static void write(ByteBuf out, Resumed resumed) {
+        out.writeLong(resumed.epoch()).writeLong(resumed.nextPosition());
+        resumed.consumers().forEach(number -> out.writeBoolean(number != Resumed.REFUSED));
+        resumed.attempts().forEach(attempt -> out.writeByte(Resumed.isGranted(attempt) ? 1 : attempt));
+    }
+
+    /** @param nextAttempt numbers a granted claim */
+    static Resumed readResumed(ByteBuf in, List<Long> numbers, int claims, IntSupplier nextAttempt) {
+        long epoch = in.readLong();
+        long nextPosition = in.readLong();
+        List<Long> consumers = new ArrayList<>();
+        for (long number : numbers) {
+            consumers.add(in.readBoolean() ? number : Resumed.REFUSED);
+        }
+        List<Integer> attempts = new ArrayList<>();
+        for (int i = 0; i < claims; i++) {
+            int outcome = in.readByte();
+            attempts.add(Resumed.isGranted(outcome) ? nextAttempt.getAsInt() : outcome);
+        }
+        return new Resumed(epoch, nextPosition, consumers, attempts);
+    }
+}

@@ -1,0 +1,62 @@
+package io.jumpmq.cluster.queue;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.ConsumerExit;
+import io.jumpmq.broker.queue.LeaderPort;
+import java.util.HashMap;
+import java.util.Map;
+
+/** The origins on other nodes whose lanes end on one loop: the lane that each uses now, and what it left when its last one broke. */
+final class VisitingOrigins {
+    /** How long an origin has to resume over a new lane, before its consumers leave and their deliveries are requeued. */
+    private static final long RESUME_MILLIS = 1_000;
+
+    private record Visit(long lane, QueueHost host) {}
+
+    private record Key(long origin, LeaderPort leader) {}
+
+    private final Loop loop;
+    private final Map<Long, Visit> visits = new HashMap<>();
+    private final Map<Key, Parting> suspended = new HashMap<>();
+
+    VisitingOrigins(Loop loop) {
+        this.loop = loop;
+    }
+
+    /**
+     * An origin resumes over a lane. That ends its previous lane, whose loss this node may not have noticed.
+     *
+     * @return false if the origin has already used a later lane
+     */
+    boolean enter(long origin, long lane, QueueHost host) {
+        Visit last = visits.get(origin);
+        if (last != null && last.lane >= lane) {
+            return last.lane == lane;
+        }
+        visits.put(origin, new Visit(lane, host));
+        if (last != null) {
+            last.host.end("the peer has opened a new lane");
+        }
+        return true;
+    }
+
+    /** Keeps an origin's consumers and deliveries at a leader, without serving them, until it resumes or the time is up. */
+    void suspend(long origin, Parting parting) {
+        parting.consumers.values().forEach(consumer -> parting.leader.suspend(loop, consumer));
+        Key key = new Key(origin, parting.leader);
+        suspended.put(key, parting);
+        loop.schedule(
+                () -> {
+                    if (suspended.remove(key, parting)) {
+                        parting.close(loop, ConsumerExit.INTERRUPTED, closed -> {});
+                    }
+                },
+                RESUME_MILLIS);
+    }
+
+    /** Takes what an origin has suspended at a leader. */
+    Parting takeSuspended(long origin, LeaderPort leader) {
+        Parting parting = suspended.remove(new Key(origin, leader));
+        return parting == null ? new Parting(leader) : parting;
+    }
+}
