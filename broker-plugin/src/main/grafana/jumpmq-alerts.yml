@@ -51,6 +51,46 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of all keys of exchange {{ $labels.exchange }} have just moved"
           description: "'jumpmq ring history {{ $labels.exchange }}' shows the change."
+  - name: jumpmq-replication
+    rules:
+      - alert: JumpMqQuorumQueuesDown
+        expr: max by (job) (jumpmq_replication_leaderless_queues) > 0 or max by (job) (jumpmq_replication_below_minimum_queues) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} quorum queues have no leader, or too few replicas in sync"
+          description: "They confirm nothing. 'jumpmq ctl list_queues --offline name members in_sync' names them: start a node that is in sync."
+      - alert: JumpMqQueuesUnderReplicated
+        expr: max by (job) (jumpmq_replication_under_replicated_queues) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} quorum queues have fewer replicas in sync than requested"
+          description: "Another failure may take them down. 'jumpmq ctl list_queues name under_replicated' names them: start or replace the missing node."
+      - alert: JumpMqFollowerLags
+        expr: max by (job, follower) (jumpmq_replication_lag_seconds) > 0.25
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Replicas on {{ $labels.follower }} are {{ $value | humanizeDuration }} behind their leaders"
+          description: "Confirms wait for the slowest replica in sync. Check that node's disk and network."
+      - alert: JumpMqFollowersFlap
+        expr: sum by (job) (changes(jumpmq_replication_removals_total[30m])) > 5
+        labels:
+          severity: warning
+        annotations:
+          summary: "Followers keep falling out of sync"
+          description: "A node is slow or its network is unstable. jumpmq_replication_lag_seconds shows which."
+      - alert: JumpMqRecordsHealed
+        expr: increase(jumpmq_replication_healed_records_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has restored damaged messages from other replicas"
+          description: "No message was lost, but its disk may be failing. Check it, or replace the node."
   - name: jumpmq-node
     rules:
       - alert: JumpMqPublishersWait

@@ -51,7 +51,7 @@ class ReplicationWarningTest {
                 .extracting(event -> event.getFormattedMessage().split(";", 2)[0])
                 .containsExactly(
                         "policy 'all' in vhost '/': mirroring (ha-mode = all) has no effect",
-                        "policy 'three' in vhost '/': target-group-size = 3 has no effect");
+                        "policy 'three' in vhost '/': target-group-size = 3 exceeds the number of nodes, 1");
     }
 
     @Test
@@ -69,14 +69,15 @@ class ReplicationWarningTest {
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .singleElement()
                 .asString()
-                .contains("'q3'", "x-quorum-initial-group-size = 3 has no effect");
+                .contains("'q3'", "x-quorum-initial-group-size = 3 exceeds the number of nodes, 1");
     }
 
     @Test
-    void aQuorumQueueWithoutASizeAsksForReplicasInAClusterOnly() {
-        FieldTable quorum = FieldTable.of(Map.of("x-queue-type", "quorum"));
-        assertThat(MissingReplicas.of(quorum, 1)).isEmpty();
-        assertThat(MissingReplicas.of(quorum, 3)).isPresent();
-        assertThat(MissingReplicas.of(FieldTable.EMPTY, 3)).isEmpty();
+    void aSizeThatTheClusterCanHoldIsNoReasonToWarn() {
+        FieldTable three = FieldTable.of(Map.of("x-queue-type", "quorum", "x-quorum-initial-group-size", 3));
+        assertThat(MissingReplicas.of(three, 2)).isPresent();
+        assertThat(MissingReplicas.of(three, 3)).isEmpty();
+        assertThat(MissingReplicas.of(FieldTable.of(Map.of("x-queue-type", "quorum")), 1))
+                .isEmpty();
     }
 }

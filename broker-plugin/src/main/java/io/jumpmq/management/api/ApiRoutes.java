@@ -27,6 +27,10 @@ public final class ApiRoutes {
         QueueDocuments queues = new QueueDocuments(node, gathering, statistics, channel);
         new QueueResources(queues, channel).addTo(routes);
         new HomeResources(node).addTo(routes);
+        new ReplicaResources(node, queues).addTo(routes);
+        new BulkReplicaResources(node).addTo(routes);
+        new PeekResources(node, gathering).addTo(routes);
+        new QuorumChecks(node).addTo(routes);
         new BindingResources(node).addTo(routes);
         new AccessResources(node, gathering, statistics).addTo(routes);
         new TopicPermissionResources(node).addTo(routes);
@@ -38,7 +42,7 @@ public final class ApiRoutes {
         new RingResources(node, gathering, queues).addTo(routes);
         new ControlResources(control, node).addTo(routes);
         new NodeResources(node, gathering, control).addTo(routes);
-        new ClusterResources(node, control).addTo(routes);
+        new ClusterResources(node, control, queues).addTo(routes);
     }
 
     /** Adds the routes that remain while the broker is stopped. */

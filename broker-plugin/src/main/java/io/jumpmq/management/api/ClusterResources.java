@@ -23,8 +23,10 @@ final class ClusterResources {
     private final Node node;
     private final Cluster cluster;
     private final Control control;
+    private final QueueDocuments queues;
 
-    ClusterResources(Node node, Control control) {
+    ClusterResources(Node node, Control control, QueueDocuments queues) {
+        this.queues = queues;
         this.node = node;
         this.control = control;
         this.cluster = node.cluster();
@@ -33,14 +35,14 @@ final class ClusterResources {
     void addTo(Routes routes) {
         routes.get("/cluster", call -> {
                     call.requireMonitor();
-                    return Answer.of(status());
+                    return Answer.of(status(call));
                 })
                 .get("/cluster/nodes/{name}/belongings", this::belongings)
                 .delete("/cluster/nodes/{name}", this::forget)
                 .put("/cluster/leader", Call::requireAdministrator, this::transfer);
     }
 
-    private Map<String, Object> status() {
+    private Map<String, Object> status(Call call) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("name", node.clusterName());
         map.put("node", node.name());
@@ -49,7 +51,7 @@ final class ClusterResources {
         map.put("voting_note", VotingNote.of(members));
         map.put("nodes", members.stream().map(ClusterDocuments::member).toList());
         map.put("links", ClusterDocuments.links(node));
-        map.put("moves", HomeResources.moves(node));
+        map.put("moves", HomeResources.moves(call, queues));
         return map;
     }
 
@@ -75,7 +77,7 @@ final class ClusterResources {
                     + " against it, or stop it first");
         }
         if (gone.id().equals(cluster.self())) {
-            requireNoMoves();
+            requireOtherReplicasInSync();
         }
         LOG.info("user '{}' is removing node '{}' from the cluster", call.user().name(), gone.name());
         Call.await(cluster.forget(gone.id()));
@@ -85,14 +87,16 @@ final class ClusterResources {
         return Answer.done();
     }
 
-    private void requireNoMoves() {
+    private void requireOtherReplicasInSync() {
         new NodeRemovalImpact(cluster.self())
-                .moving(node.broker().catalog())
+                .incomplete(node.broker().catalog())
                 .findAny()
                 .ifPresent(queue -> {
                     throw HttpError.badRequest(
                             queue
-                                    + " is moving, and would lose the messages that are on this node: wait until 'jumpmq cluster status' no longer lists it");
+                                    + (NodeRemovalImpact.isMoving(queue)
+                                            ? " is moving, and would lose the messages that are on this node: wait until 'jumpmq cluster status' no longer lists it"
+                                            : " has no other replica in sync, and would lose messages: wait until 'jumpmq queues quorum_status' shows one"));
                 });
     }
 

@@ -17,6 +17,7 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.security.Permission;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
@@ -54,7 +55,6 @@ final class HealthResources {
                 .check(
                         "/health/checks/node-is-mirror-sync-critical",
                         call -> node.cluster().members().size() == 1 ? singleNode() : Answer.of(ok()))
-                .check("/health/checks/node-is-quorum-critical", call -> quorum())
                 .check("/health/checks/is-in-service", call -> inService())
                 .check("/health/checks/ready-to-serve-clients", call -> inService())
                 .check("/health/checks/damaged-messages", call -> damagedMessages())
@@ -70,13 +70,13 @@ final class HealthResources {
                 .get("/aliveness-test/{vhost}", this::aliveness);
     }
 
-    private static Map<String, Object> ok() {
+    static Map<String, Object> ok() {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("status", "ok");
         return map;
     }
 
-    private static Map<String, Object> failed(String reason) {
+    static Map<String, Object> failed(String reason) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("status", "failed");
         map.put("reason", reason);
@@ -88,32 +88,10 @@ final class HealthResources {
         return whyNot.isEmpty() ? Answer.of(ok()) : Answer.unhealthy(failed(whyNot));
     }
 
-    private static Answer singleNode() {
+    static Answer singleNode() {
         Map<String, Object> map = ok();
         map.put("reason", "single node cluster");
         return Answer.of(map);
-    }
-
-    /** Whether the others can still agree on changes when this node stops. */
-    private Answer quorum() {
-        List<MemberState> members = node.cluster().members();
-        if (members.size() == 1) {
-            return singleNode();
-        }
-        List<MemberState> voters = members.stream()
-                .filter(member -> member.role() != MemberState.Role.LEARNER)
-                .toList();
-        long left = voters.stream()
-                .filter(member -> member.isReachable()
-                        && !member.member().id().equals(node.cluster().self()))
-                .count();
-        if (left > voters.size() / 2) {
-            return Answer.of(ok());
-        }
-        Map<String, Object> map =
-                failed("Stopping this node would lose quorum, leaving " + left + " of " + voters.size() + " voters");
-        map.put("queues", List.of());
-        return Answer.unhealthy(map);
     }
 
     private List<Map<String, String>> ofThisNode() {
@@ -154,7 +132,9 @@ final class HealthResources {
         }
         Map<Long, QueueRecord> queues = new HashMap<>();
         for (VirtualHost vhost : node.broker().catalog().vhosts()) {
-            vhost.queues().forEach(queue -> queues.put(queue.id(), queue));
+            for (QueueRecord queue : vhost.queues()) {
+                ReplicaHealth.replicas(queue).replicas().forEach(replica -> queues.put(replica.storeId(), queue));
+            }
         }
         Map<String, Object> map =
                 failed("Damaged messages cannot be read or delivered; they stay on disk until their queue is"

@@ -1,22 +1,21 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.ReplicaHealth;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /queues/VHOST/NAME/home}: on which node a queue's messages are, and how far those have come that move. */
@@ -30,17 +29,7 @@ final class HomeResources {
     }
 
     void addTo(Routes routes) {
-        routes.put("/queues/{vhost}/{name}/home", Call::requireAdministrator, this::move)
-                .post("/rebalance/queues", Call::requireAdministrator, call -> rebalance());
-    }
-
-    /** One node is balanced. */
-    private Answer rebalance() {
-        if (node.cluster().members().size() > 1) {
-            throw HttpError.badRequest(
-                    "rebalancing is not supported: move each queue with 'jumpmq cluster move QUEUE NODE'");
-        }
-        return Answer.done();
+        routes.put("/queues/{vhost}/{name}/home", Call::requireAdministrator, this::move);
     }
 
     private Answer move(Call call) {
@@ -48,49 +37,43 @@ final class HomeResources {
         QueueRecord queue = vhost.requireQueue(call.at("name"));
         MemberState to = ClusterDocuments.named(node.cluster(), call.json().requiredText("node"));
         if (!to.isReachable()) {
+            throw HttpError.badRequest(unreachable(to));
+        } else if (!node.broker().catalog().cluster().replicates()
+                && !to.member().id().equals(queue.home().node())) {
             throw HttpError.badRequest(
-                    "node '" + to.member().name() + "' is unreachable: restore it, or choose another node");
+                    queue + " cannot move until all nodes of the cluster run this version or a later one:"
+                            + " finish the upgrade first");
         }
         call.carryOut(
                 new Command.MoveQueue(vhost.name(), queue.name(), to.member().id()));
         return Answer.done();
     }
 
-    /** The first that move, as this node knows. */
-    static List<Map<String, @Nullable Object>> moves(Node node) {
-        return node.broker().catalog().vhosts().stream()
-                .flatMap(vhost -> vhost.queues().stream())
-                .filter(queue -> queue.move() != null)
-                .sorted(Comparator.comparingLong(queue -> queue.site().id()))
-                .limit(MAX_SHOWN)
-                .flatMap(queue -> Stream.ofNullable(move(node, queue)).map(move -> {
-                    Map<String, @Nullable Object> map = new LinkedHashMap<>();
-                    map.put("vhost", queue.vhost());
-                    map.put("name", queue.name());
-                    map.put("to", name(node, queue.home().node()));
-                    map.putAll(move);
-                    return map;
-                }))
-                .toList();
+    static String unreachable(MemberState target) {
+        return "node '" + target.member().name() + "' is unreachable: restore it, or choose another node";
     }
 
-    /** What of a queue is not at home yet; null: all is. */
-    static @Nullable Map<String, @Nullable Object> move(Node node, QueueRecord queue) {
-        QueueMove move = queue.move();
-        if (move == null) {
-            return null;
+    /** The first queues that are moving or handing over, with the progress that their leaders report. */
+    static List<Map<Object, @Nullable Object>> moves(Call call, QueueDocuments documents) {
+        List<QueueRecord> queues = call.broker().catalog().vhosts().stream()
+                .flatMap(vhost -> vhost.queues().stream())
+                .filter(queue ->
+                        queue.move() != null || ReplicaHealth.replicas(queue).successor() != null)
+                .sorted(Comparator.comparingLong(QueueRecord::id))
+                .limit(MAX_SHOWN)
+                .toList();
+        List<Map<Object, @Nullable Object>> moves = new ArrayList<>();
+        for (Map<String, @Nullable Object> queue : documents.of(call.withoutQuery(), queues)) {
+            if (queue.get(ReplicaDocuments.MOVE) instanceof Map<?, ?> move) {
+                Map<Object, @Nullable Object> map = new LinkedHashMap<>();
+                map.put("vhost", queue.get("vhost"));
+                map.put("name", queue.get("name"));
+                map.put("to", queue.get("node")); // An earlier release names the target only there.
+                map.putAll(move);
+                moves.add(map);
+            }
         }
-        QueueFigures rest = queue.port().figures();
-        NodeId from = move.from().node().node();
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("from", name(node, from));
-        map.put(
-                "from_reachable",
-                node.cluster().members().stream()
-                        .anyMatch(state -> state.member().id().equals(from) && state.isReachable()));
-        map.put("messages_left", rest.ready() + rest.unacknowledged() + rest.dead());
-        map.put("publishers_wait", move.isLastStep());
-        return map;
+        return moves;
     }
 
     /** What people call a member. */

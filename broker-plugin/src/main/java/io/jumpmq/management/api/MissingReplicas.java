@@ -5,44 +5,45 @@ import io.jumpmq.value.FieldTable;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Recognises queues and policies that ask for replication. They are accepted, but every queue has one replica. */
+/** Recognises queues and policies that ask for replicas which they will not get. They are accepted with a warning. */
 public final class MissingReplicas {
-    private static final String ONE_REPLICA = "queues are not replicated: each has one replica, on its home node";
+    private static final String NO_MIRRORS = " has no effect; classic queues are not replicated: use a quorum queue";
 
     private MissingReplicas() {}
 
     /**
-     * The warning for a queue. A quorum queue that names no size asks for replicas only where there are nodes to hold them.
+     * The warning for a queue.
      *
      * @param nodes how many the cluster has
      */
     public static Optional<String> of(FieldTable arguments, int nodes) {
-        String size = "x-quorum-initial-group-size";
-        if (arguments.get(size) instanceof Number wanted && wanted.longValue() > 0) {
-            return wanted.longValue() == 1 ? Optional.empty() : warning(size + " = " + wanted + " has no effect");
-        } else if (arguments.has("x-ha-policy")) {
-            return warning("mirroring (x-ha-policy) has no effect");
+        if (arguments.has("x-ha-policy")) {
+            return Optional.of("mirroring (x-ha-policy)" + NO_MIRRORS);
         }
-        return nodes > 1 && "quorum".equals(arguments.text("x-queue-type"))
-                ? warning("this quorum queue is unavailable while its node is down")
-                : Optional.empty();
+        return Stream.of("x-quorum-target-group-size", "x-quorum-initial-group-size")
+                .flatMap(key -> tooMany(key, arguments.get(key), nodes).stream())
+                .findFirst();
     }
 
     /** The warning for a policy. */
-    public static Optional<String> of(Policy policy) {
+    public static Optional<String> of(Policy policy, int nodes) {
         Map<String, Object> definition = policy.definition();
         Object mode = definition.get("ha-mode");
         if (mode != null && !(mode.equals("exactly") && Long.valueOf(1).equals(definition.get("ha-params")))) {
-            return warning("mirroring (ha-mode = " + mode + ") has no effect");
+            return Optional.of("mirroring (ha-mode = " + mode + ")" + NO_MIRRORS);
+        } else if (definition.get("initial-cluster-size") instanceof Long size && size > 1) {
+            return Optional.of(
+                    "initial-cluster-size = " + size + " has no effect; for quorum queues, use target-group-size");
         }
-        return Stream.of("target-group-size", "initial-cluster-size")
-                .filter(key -> definition.get(key) instanceof Long size && size > 1)
-                .findFirst()
-                .flatMap(key -> warning(key + " = " + definition.get(key) + " has no effect"));
+        return tooMany("target-group-size", definition.get("target-group-size"), nodes);
     }
 
-    private static Optional<String> warning(String consequence) {
-        return Optional.of(consequence + "; " + ONE_REPLICA);
+    private static Optional<String> tooMany(String key, @Nullable Object value, int nodes) {
+        return value instanceof Number size && size.longValue() > nodes
+                ? Optional.of(key + " = " + size + " exceeds the number of nodes, " + nodes
+                        + "; a node holds only one replica of a queue")
+                : Optional.empty();
     }
 }

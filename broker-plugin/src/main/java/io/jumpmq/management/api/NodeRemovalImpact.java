@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingState;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What goes with a node that the others forget: queues at home there, the bindings that lead to them, their shares of rings. */
+/** What removing a node costs: the queues that have no other replica, their bindings and shares of rings, and replicas of others. */
 record NodeRemovalImpact(NodeId home) {
     /** So many queues are told by their names. */
     private static final int MAX_SHOWN = 1_000;
@@ -41,9 +42,9 @@ record NodeRemovalImpact(NodeId home) {
             }
         }
         Map<String, Object> map = new LinkedHashMap<>();
-        map.put(
-                "moving_queues",
-                moving(catalog).limit(MAX_SHOWN).map(NodeRemovalImpact::named).toList());
+        map.put("moving_queues", named(incomplete(catalog).filter(NodeRemovalImpact::isMoving)));
+        map.put("unsynchronized_queues", named(incomplete(catalog).filter(queue -> !isMoving(queue))));
+        map.put("replica_count", all(catalog).filter(this::losesOnlyAReplica).count());
         map.put("queue_count", queues.size());
         map.put("binding_count", bindings);
         map.put("rings", rings);
@@ -51,18 +52,33 @@ record NodeRemovalImpact(NodeId home) {
         return map;
     }
 
-    /** Those that move to it or from it. They stay, without the messages that are there. */
-    Stream<QueueRecord> moving(Catalog catalog) {
-        return catalog.vhosts().stream()
-                .flatMap(vhost -> vhost.queues().stream())
-                .filter(this::movesHereOrAway);
+    private static Stream<QueueRecord> all(Catalog catalog) {
+        return catalog.vhosts().stream().flatMap(vhost -> vhost.queues().stream());
     }
 
-    private boolean movesHereOrAway(QueueRecord queue) {
+    /** The queues that stay, although only this node has some of their messages. */
+    Stream<QueueRecord> incomplete(Catalog catalog) {
+        return all(catalog).filter(this::losesMessages);
+    }
+
+    private boolean losesMessages(QueueRecord queue) {
         QueueMove move = queue.move();
-        return move != null
-                && (queue.home().node().equals(home)
-                        || move.from().node().node().equals(home));
+        if (move != null) {
+            return queue.home().node().equals(home) || move.from().node().node().equals(home);
+        }
+        return !has(queue) && ReplicaHealth.replicas(queue).inSync().equals(List.of(home));
+    }
+
+    private boolean losesOnlyAReplica(QueueRecord queue) {
+        return ReplicaHealth.replicas(queue).replicaOn(home) != null && !has(queue) && !losesMessages(queue);
+    }
+
+    static boolean isMoving(QueueRecord queue) {
+        return queue.move() != null || ReplicaHealth.replicas(queue).isMove();
+    }
+
+    private static List<Map<String, Object>> named(Stream<QueueRecord> queues) {
+        return queues.limit(MAX_SHOWN).map(NodeRemovalImpact::named).toList();
     }
 
     private static Map<String, Object> named(QueueRecord queue) {
@@ -72,7 +88,7 @@ record NodeRemovalImpact(NodeId home) {
     private boolean has(@Nullable Destination destination) {
         return destination instanceof QueueRecord queue
                 && queue.move() == null
-                && queue.home().node().equals(home);
+                && ReplicaHealth.replicas(queue).nodes().equals(List.of(home));
     }
 
     private void addShare(List<Map<String, Object>> rings, ExchangeRecord exchange, RingState<RingMember> state) {

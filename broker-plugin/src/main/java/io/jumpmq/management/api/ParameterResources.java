@@ -60,7 +60,7 @@ final class ParameterResources {
         Command command =
                 RuntimeParameters.command(call.at("component"), vhost.name(), call.at("name"), fields.object("value"));
         call.carryOut(command);
-        ReplicationLog.carriedOut(command);
+        ReplicationLog.carriedOut(call, command);
         return Answer.put(isNew);
     }
 

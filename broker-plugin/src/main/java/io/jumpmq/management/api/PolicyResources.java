@@ -81,7 +81,7 @@ public final class PolicyResources {
         boolean isNew = vhost.policy(call.at("name"), operator) == null;
         Command command = command(vhost.name(), call.at("name"), call.json(), operator);
         call.carryOut(command);
-        ReplicationLog.carriedOut(command);
+        ReplicationLog.carriedOut(call, command);
         return Answer.put(isNew);
     }
 

@@ -12,6 +12,7 @@ import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.management.stats.SampleRanges;
 import io.jumpmq.management.stats.Statistics;
 import java.util.ArrayList;
@@ -64,19 +65,28 @@ final class QueueDocuments {
         for (int i = 0; i < left.size(); i++) {
             told.put(name(left.get(i)), own.get(i));
         }
+        ReplicaHealth health = new ReplicaHealth(node);
         return queues.stream()
-                .map(queue -> withLag(queue, told.getOrDefault(name(queue), Map.of())))
+                .map(queue -> completed(queue, told.getOrDefault(name(queue), Map.of()), health))
                 .toList();
     }
 
-    /** Of a queue elsewhere, what this node's publishers have sent there and wait to hear of. */
-    private static Map<String, @Nullable Object> withLag(QueueRecord queue, Map<String, @Nullable Object> document) {
-        if (queue.port().isHere()) {
+    /** Adds what only this node knows of a queue elsewhere, and what a node of an earlier release leaves out. */
+    private Map<String, @Nullable Object> completed(
+            QueueRecord queue, Map<String, @Nullable Object> document, ReplicaHealth health) {
+        if (node.broker().queues().runs(queue)) {
             return document;
         }
         Map<String, @Nullable Object> map = new LinkedHashMap<>(document);
         map.put("lag", ClusterDocuments.lag(queue.port().lag()));
+        if (queue.settings().quorum() && !map.containsKey(ReplicaDocuments.REPLICATION)) {
+            replicas(health, queue).addTo(map);
+        }
         return map;
+    }
+
+    private ReplicaDocuments replicas(ReplicaHealth health, QueueRecord queue) {
+        return new ReplicaDocuments(health, node.broker().queues().placement().replication(), queue);
     }
 
     private static List<String> name(QueueRecord queue) {
@@ -98,9 +108,11 @@ final class QueueDocuments {
 
     private List<Map<String, @Nullable Object>> here(Call call, List<QueueRecord> queues) {
         SampleRanges ranges = SampleRanges.of(call);
-        Map<Long, QueueStat> stats = Call.await(channel.stat(queues));
+        ReplicaHealth health = new ReplicaHealth(node);
+        Map<Long, QueueStat> stats = Call.await(channel.stat(
+                queues.stream().filter(queue -> !health.isDown(queue)).toList()));
         return queues.stream()
-                .map(queue -> document(queue, stats.get(queue.id()), ranges))
+                .map(queue -> document(queue, stats.get(queue.id()), ranges, health))
                 .toList();
     }
 
@@ -114,24 +126,15 @@ final class QueueDocuments {
         return Answer.of(queue == null ? List.of() : ConnectionResources.consumersOf(queue, statistics.connections()));
     }
 
-    private Map<String, @Nullable Object> document(QueueRecord queue, @Nullable QueueStat stat, SampleRanges ranges) {
+    private Map<String, @Nullable Object> document(
+            QueueRecord queue, @Nullable QueueStat stat, SampleRanges ranges, ReplicaHealth health) {
         QueueFigures figures = queue.port().figures();
         Map<String, @Nullable Object> map = Documents.queue(queue);
         map.put("exclusive", queue.isExclusive());
         map.put("type", queue.settings().quorum() ? "quorum" : "classic");
-        String home = HomeResources.name(node, queue.home().node());
-        map.put("node", home);
-        if (queue.settings().quorum()) {
-            map.put("leader", home);
-            map.put("members", List.of(home));
-            map.put("online", stat == null ? List.of() : List.of(home));
-        }
+        replicas(health, queue).addTo(map);
         map.put("state", stat == null ? "down" : figures.stopped() ? "stopped" : "running");
         map.put("damaged_messages", node.broker().store().damaged(queue.site().id()));
-        Map<String, @Nullable Object> move = HomeResources.move(node, queue);
-        if (move != null) {
-            map.put("move", move);
-        }
         Long idleSince = statistics.idleSince(queue);
         if (idleSince != null) {
             map.put("idle_since", Documents.time(idleSince));

@@ -264,7 +264,7 @@ final class QueueResources {
         }
     }
 
-    private static Map<String, @Nullable Object> message(OperatorChannel.Got got, boolean asText, int truncate) {
+    static Map<String, @Nullable Object> message(OperatorChannel.Got got, boolean asText, int truncate) {
         Message message = got.message();
         byte[] payload = message.payload();
         byte[] body = payload.length <= truncate ? payload : Arrays.copyOf(payload, truncate);

@@ -3,6 +3,7 @@ package io.jumpmq.management.api;
 import io.jumpmq.broker.BrokerListener;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.management.http.Call;
 import io.jumpmq.management.node.Node;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -23,9 +24,9 @@ public final class ReplicationLog implements BrokerListener {
     }
 
     /** Follows a command that was carried out. Any thread. */
-    static void carriedOut(Command command) {
+    static void carriedOut(Call call, Command command) {
         if (command instanceof Command.SetPolicy set) {
-            MissingReplicas.of(set.policy())
+            MissingReplicas.of(set.policy(), call.cluster().members().size())
                     .ifPresent(warning -> LOG.warn(
                             "policy '{}' in vhost '{}': {}", set.policy().name(), set.vhost(), warning));
         }
@@ -34,7 +35,7 @@ public final class ReplicationLog implements BrokerListener {
     @Override
     public void queueDeclared(QueueRecord queue) {
         if (queue.home().node().equals(node.cluster().self())) {
-            int nodes = node.broker().catalog().cluster().members().size();
+            int nodes = Math.max(1, node.broker().catalog().cluster().members().size());
             MissingReplicas.of(queue.arguments(), nodes).ifPresent(warning -> log(queue, warning));
         }
     }

@@ -9,9 +9,9 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RingMember;
-import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
@@ -36,19 +36,17 @@ public final class RingReachability {
     private static final String DEGRADED = "degraded";
 
     private final Node node;
-    private final Set<NodeId> unreachable;
+    private final ReplicaHealth health;
 
     /** By virtual host and source exchange; loaded on demand. */
     private final Map<String, Map<String, List<Change.BindingAdded>>> bindings = new HashMap<>();
 
     private final Map<ExchangeRecord, String> exchanges = new HashMap<>();
+    private @Nullable Boolean anyQueueDown;
 
     public RingReachability(Node node) {
         this.node = node;
-        this.unreachable = node.cluster().members().stream()
-                .filter(member -> !member.isReachable())
-                .map(member -> member.member().id())
-                .collect(toSet());
+        this.health = new ReplicaHealth(node);
     }
 
     /** A destination's name, type, node (null for an exchange) and state. */
@@ -57,7 +55,7 @@ public final class RingReachability {
         map.put(
                 "node",
                 member.destination() instanceof QueueRecord queue
-                        ? HomeResources.name(node, queue.home().node())
+                        ? health.name(queue.home().node())
                         : null);
         map.put("state", state(member.destination()));
         return map;
@@ -86,11 +84,21 @@ public final class RingReachability {
 
     private String state(Destination destination) {
         if (destination instanceof QueueRecord queue) {
-            return unreachable.contains(queue.home().node()) ? DOWN : RUNNING;
+            return health.isDown(queue) ? DOWN : RUNNING;
         }
-        return destination instanceof ExchangeRecord exchange && !unreachable.isEmpty()
+        return destination instanceof ExchangeRecord exchange && isAnyQueueDown()
                 ? exchanges.computeIfAbsent(exchange, this::stateBehind)
                 : RUNNING;
+    }
+
+    /** Saves following the bindings while all is well. */
+    private boolean isAnyQueueDown() {
+        if (anyQueueDown == null) {
+            anyQueueDown = node.broker().catalog().vhosts().stream()
+                    .flatMap(vhost -> vhost.queues().stream())
+                    .anyMatch(health::isDown);
+        }
+        return anyQueueDown;
     }
 
     private String stateBehind(ExchangeRecord exchange) {

@@ -98,6 +98,7 @@ final class RingStatus {
             Map<String, @Nullable Object> queue = documents.getOrDefault(member.destination(), Map.of());
             destination.put("state", queue.getOrDefault("state", destination.get("state")));
             BACKLOG.forEach(field -> destination.put(field, isDown(destination) ? null : queue.get(field)));
+            destination.put(ReplicaDocuments.REPLICATION, queue.get(ReplicaDocuments.REPLICATION));
             all.add(destination);
         }
         return all;

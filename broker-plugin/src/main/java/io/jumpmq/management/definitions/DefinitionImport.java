@@ -251,7 +251,7 @@ final class DefinitionImport {
         }
     }
 
-    private static void addParameter(Element element, Fields fields) {
+    private void addParameter(Element element, Fields fields) {
         String component = fields.requiredText("component");
         switch (component) {
             case RuntimeParameters.OPERATOR_POLICY -> addPolicy(element, fields.object("value"), true);
@@ -266,7 +266,7 @@ final class DefinitionImport {
         }
     }
 
-    private static void addPolicy(Element element, Fields policy, boolean operator) {
+    private void addPolicy(Element element, Fields policy, boolean operator) {
         if (!operator && policy.text("apply-to", "all").equals("streams")) {
             element.skip(NO_STREAMS);
             return;
@@ -274,7 +274,7 @@ final class DefinitionImport {
         Command.SetPolicy command =
                 PolicyResources.command(element.vhost(), element.fields.requiredText("name"), policy, operator);
         element.add(command);
-        MissingReplicas.of(command.policy()).ifPresent(element::warn);
+        MissingReplicas.of(command.policy(), nodes).ifPresent(element::warn);
         if (command.policy().definition().keySet().stream().anyMatch(key -> key.startsWith("federation-"))) {
             element.warn(NO_FEDERATION);
         }

@@ -75,6 +75,11 @@ public final class Routes {
         return add(Methods.DELETE, path, withoutBody(answer, false, true));
     }
 
+    /** A deletion whose body says what to delete. */
+    public Routes delete(String path, Consumer<Call> gate, Function<Call, Answer> answer) {
+        return add(Methods.DELETE, path, new Route(gate, SMALL_BODY, false, true, answer));
+    }
+
     /** If there is a body, it is of no use; the answer itself tells who may have it. */
     private static Route withoutBody(Function<Call, Answer> answer, boolean cheap, boolean changes) {
         return new Route(call -> {}, SMALL_BODY, cheap, changes, answer);

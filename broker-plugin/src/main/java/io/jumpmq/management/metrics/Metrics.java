@@ -26,6 +26,7 @@ final class Metrics {
     private final RingMetrics rings;
     private final StoreMetrics store;
     private final ClusterMetrics cluster;
+    private final ReplicationMetrics replication;
     private final DropCounters drops;
     private final boolean stores;
 
@@ -38,6 +39,7 @@ final class Metrics {
         this.rings = new RingMetrics(node);
         this.store = new StoreMetrics(node.broker().store());
         this.cluster = new ClusterMetrics(node);
+        this.replication = new ReplicationMetrics(node);
         this.drops = node.broker().counters().drops();
         this.stores = node.dataDirectory() != null;
     }
@@ -46,6 +48,7 @@ final class Metrics {
     MetricSnapshots aggregated() {
         MetricFamilies rabbit = ofNode("aggregated");
         totals.addTo(rabbit);
+        replication.addTotalsTo(rabbit);
         messages.addTo(rabbit);
         store.addTo(rabbit);
         return both(rabbit, own());
@@ -55,9 +58,13 @@ final class Metrics {
     MetricSnapshots perObject() {
         MetricFamilies rabbit = ofNode("per-object");
         messages.addTo(rabbit);
-        objects.addTo(rabbit, Set.of("queue_metrics", "connection_metrics", "channel_metrics"), vhost -> true);
+        objects.addTo(
+                rabbit, Set.of("queue_metrics", "connection_metrics", "channel_metrics", "ra_metrics"), vhost -> true);
         store.addTo(rabbit);
-        return both(rabbit, own());
+        replication.addLatencyTo(rabbit);
+        MetricFamilies own = own();
+        replication.addQueuesTo(own);
+        return both(rabbit, own);
     }
 
     /** What {@code /metrics/detailed} tells: these families, of these virtual hosts. */
@@ -82,6 +89,7 @@ final class Metrics {
         rings.addTo(own);
         node.addOwnTo(own);
         cluster.addTo(own);
+        replication.addOwnTo(own);
         MessageMetrics.addDrops(own, drops);
         if (stores) {
             store.addOwnTo(own);

@@ -2,6 +2,7 @@ package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConnectionInfo;
@@ -12,7 +13,7 @@ import java.util.function.Predicate;
 
 /** Queues, connections and channels one by one, and never more than a bound. */
 final class ObjectMetrics {
-    private static final int MAX_OBJECTS = 50_000;
+    static final int MAX_OBJECTS = 50_000;
 
     private final Node node;
     private final Statistics statistics;
@@ -37,6 +38,13 @@ final class ObjectMetrics {
             if (all) {
                 heads(families, queues);
             }
+        }
+        if (wanted.contains("ra_metrics")) {
+            ReplicaHealth.quorumQueues(node.broker().catalog().vhosts())
+                    .filter(queue ->
+                            vhosts.test(queue.vhost()) && node.broker().queues().runs(queue))
+                    .limit(MAX_OBJECTS)
+                    .forEach(queue -> ReplicationMetrics.addTerm(families, queue));
         }
         boolean connections = wanted.contains("connection_coarse_metrics") || wanted.contains("connection_metrics");
         boolean channels = wanted.contains("channel_metrics");

@@ -202,7 +202,7 @@ class ImportReportTest {
                         policy ->
                                 assertThat(policy).contains("policy 'ha'", "mirroring (ha-mode = nodes) has no effect"),
                         queue -> assertThat(queue)
-                                .contains("queue 'q'", "x-quorum-initial-group-size = 3 has no effect"));
+                                .contains("queue 'q'", "x-quorum-initial-group-size = 3 exceeds the number of nodes"));
         CommandLineRun run = ctl(MIRRORED);
         assertThat(run.code()).isZero();
         assertThat(run.out()).doesNotContain("All of it");

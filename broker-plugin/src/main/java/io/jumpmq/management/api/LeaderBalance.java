@@ -1,0 +1,39 @@
+package io.jumpmq.management.api;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Chooses leaders so that no queue could go to a node that leads at least two fewer than its present one. */
+final class LeaderBalance {
+    private LeaderBalance() {}
+
+    /** A queue, its leader, and the nodes that could lead it. */
+    record Lead<Q, N>(Q queue, N leader, List<N> candidates) {}
+
+    /** The new leader of each queue that needs one. */
+    static <Q, N> Map<Q, N> plan(List<Lead<Q, N>> leads) {
+        Map<N, Integer> counts = new HashMap<>();
+        leads.forEach(lead -> counts.merge(lead.leader(), 1, Integer::sum));
+        Comparator<N> byCount = Comparator.comparingInt(node -> counts.getOrDefault(node, 0));
+        Map<Q, N> plan = new LinkedHashMap<>();
+        // Each transfer lowers the sum of the squared counts, so this ends.
+        for (boolean changed = true; changed; ) {
+            changed = false;
+            for (Lead<Q, N> lead : leads) {
+                N from = plan.getOrDefault(lead.queue(), lead.leader());
+                N to = lead.candidates().stream().min(byCount).orElse(from);
+                if (counts.getOrDefault(from, 0) - counts.getOrDefault(to, 0) > 1) {
+                    counts.merge(from, -1, Integer::sum);
+                    counts.merge(to, 1, Integer::sum);
+                    plan.put(lead.queue(), to);
+                    changed = true;
+                }
+            }
+        }
+        leads.forEach(lead -> plan.remove(lead.queue(), lead.leader()));
+        return plan;
+    }
+}

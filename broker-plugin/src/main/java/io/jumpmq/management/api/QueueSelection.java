@@ -1,0 +1,55 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.node.ReplicaHealth;
+import io.jumpmq.security.NamePattern;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.PatternSyntaxException;
+
+/** Finds the queues that a request about replicas names. */
+final class QueueSelection {
+    private QueueSelection() {}
+
+    /** The queue of the path. */
+    static QueueRecord named(Call call) {
+        QueueRecord queue = call.visibleVhost().queue(call.at("name"));
+        if (queue == null) {
+            throw new HttpError(
+                    404, "not_found", "no queue '" + call.at("name") + "' in vhost '" + call.at("vhost") + "'");
+        }
+        return queue;
+    }
+
+    /** The quorum queues that pass a test, by virtual host and name. */
+    static List<QueueRecord> quorumQueues(Collection<VirtualHost> vhosts, Predicate<QueueRecord> test) {
+        return ReplicaHealth.quorumQueues(vhosts)
+                .filter(test)
+                .sorted(Comparator.comparing(QueueRecord::vhost).thenComparing(QueueRecord::name))
+                .toList();
+    }
+
+    /** Tests whether a user's regular expression matches part of a name. */
+    static Predicate<String> matcher(String expression) {
+        NamePattern pattern;
+        try {
+            pattern = NamePattern.of(expression);
+        } catch (PatternSyntaxException e) {
+            throw HttpError.badRequest(
+                    "\"" + expression + "\" is not a valid regular expression: " + e.getDescription());
+        }
+        return name -> {
+            try {
+                return pattern.search(name);
+            } catch (NamePattern.TooCostlyException e) {
+                throw HttpError.badRequest(
+                        "the regular expression \"" + expression + "\" takes too long to match: simplify it");
+            }
+        };
+    }
+}

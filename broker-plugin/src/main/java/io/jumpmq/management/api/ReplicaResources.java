@@ -1,0 +1,169 @@
+package io.jumpmq.management.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.ReplicaHealth;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** {@code /queues/quorum/VHOST/NAME}: the replicas and the leader of one quorum queue. */
+final class ReplicaResources {
+    static final String QUEUE = "/queues/quorum/{vhost}/{name}";
+    static final Answer ACCEPTED = new Answer(202, null, Map.of());
+
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.replication");
+
+    private final Node node;
+    private final QueueDocuments documents;
+
+    ReplicaResources(Node node, QueueDocuments documents) {
+        this.node = node;
+        this.documents = documents;
+    }
+
+    void addTo(Routes routes) {
+        routes.get(QUEUE + "/status", this::status)
+                .post(QUEUE + "/replicas/add", Call::requireAdministrator, this::add)
+                .delete(QUEUE + "/replicas/delete", Call::requireAdministrator, this::remove)
+                .put(QUEUE + "/leader", Call::requireAdministrator, this::transfer)
+                .post(QUEUE + "/force-leader", Call::requireAdministrator, this::force);
+    }
+
+    /** In RabbitMQ's columns as far as they have a meaning here, and ours in their style. */
+    private Answer status(Call call) {
+        QueueRecord queue = QueueSelection.named(call);
+        if (!queue.settings().quorum()) {
+            return Answer.unhealthy(Map.of("status", "failed", "reason", "classic_queue_not_supported"));
+        }
+        JsonNode replication =
+                Json.node(Json.text(documents.of(call, List.of(queue)).get(0))).path(ReplicaDocuments.REPLICATION);
+        List<Map<String, Object>> rows = new ArrayList<>();
+        for (JsonNode replica : replication.path("replicas")) {
+            boolean isUnreachable = replica.path("state").asText().equals(ReplicaDocuments.UNREACHABLE);
+            Map<String, Object> row = new LinkedHashMap<>();
+            row.put("Node Name", replica.path("node"));
+            row.put("Raft State", isUnreachable ? "noproc" : replica.path("role"));
+            row.put("Membership", replica.path("in_sync").asBoolean() ? "voter" : "promotable");
+            row.put("Term", replication.path("epoch"));
+            row.put("State", replica.path("state"));
+            row.put("Lag Bytes", replica.path("lag_bytes"));
+            row.put("Lag ms", replica.path("lag_milliseconds"));
+            row.put("Catch-up Bytes", replica.path("catch_up_bytes"));
+            rows.add(row);
+        }
+        return Answer.of(rows);
+    }
+
+    private Answer add(Call call) {
+        QueueRecord queue = QueueSelection.named(call);
+        requireMembership(call.json());
+        MemberState target = target(call);
+        if (!target.isReachable()) {
+            throw refused(HomeResources.unreachable(target));
+        }
+        carryOut(
+                call,
+                new Command.AddReplica(
+                        queue.vhost(), queue.name(), target.member().id()));
+        return Answer.done();
+    }
+
+    /** Every replica is promoted once it is in sync. */
+    static void requireMembership(Fields body) {
+        String membership = body.text("membership", "promotable");
+        if (!membership.equals("promotable") && !membership.equals("voter")) {
+            throw HttpError.badRequest("membership must be promotable or voter, not '" + membership + "'");
+        }
+    }
+
+    private Answer remove(Call call) {
+        QueueRecord queue = QueueSelection.named(call);
+        carryOut(
+                call,
+                new Command.RemoveReplica(
+                        queue.vhost(), queue.name(), target(call).member().id()));
+        return ACCEPTED;
+    }
+
+    private Answer transfer(Call call) {
+        QueueRecord queue = QueueSelection.named(call);
+        carryOut(
+                call,
+                new Command.TransferLead(
+                        queue.vhost(), queue.name(), target(call).member().id()));
+        return ACCEPTED;
+    }
+
+    private Answer force(Call call) {
+        QueueRecord queue = QueueSelection.named(call);
+        NodeId target = target(call).member().id();
+        String warning = forceWarning(queue, target);
+        if (!call.asks("preview")) {
+            carryOut(call, new Command.ForceLeader(queue.vhost(), queue.name(), target));
+            LOG.warn("user '{}' forced a leader. {}", call.user().name(), warning);
+        }
+        return Answer.of(Map.of("warning", warning));
+    }
+
+    private String forceWarning(QueueRecord queue, NodeId target) {
+        ReplicaHealth health = new ReplicaHealth(node);
+        ReplicaSet set = ReplicaHealth.replicas(queue);
+        String name = health.name(target);
+        if (set.replicaOn(target) == null) {
+            throw refused(queue + " has no replica on node '" + name + "'; it has replicas on "
+                    + String.join(", ", health.names(set.nodes().stream())));
+        } else if (!health.isBelowMinimum(queue)) {
+            throw refused(queue + " has enough replicas online and in sync: use 'jumpmq queues transfer_leadership'");
+        }
+        String replica = "The replica of " + queue + " on " + name;
+        if (set.inSync().contains(target)) {
+            return replica
+                    + " is in sync and has every confirmed message. Until another replica has caught up, it is the only"
+                    + " one, and losing its disk loses confirmed messages.";
+        }
+        List<String> complete = health.names(set.inSync().stream());
+        return replica
+                + " is not in sync. Messages that it lacks will be lost although they were confirmed, and acknowledged"
+                + " messages may be delivered again. The other replicas will be overwritten with its contents. "
+                + (complete.isEmpty()
+                        ? "No replica is known to be complete."
+                        : "To lose nothing, start " + String.join(" or ", complete) + " instead.");
+    }
+
+    private MemberState target(Call call) {
+        String name = call.json().requiredText("node");
+        try {
+            return ClusterDocuments.named(node.cluster(), name);
+        } catch (HttpError e) {
+            throw refused(e.reason());
+        }
+    }
+
+    private static void carryOut(Call call, Command command) {
+        try {
+            call.carryOut(command);
+        } catch (HttpError e) {
+            throw e.status() == 400 ? refused(e.reason()) : e;
+        }
+    }
+
+    /** RabbitMQ answers 503 to any change of replicas that it refuses. */
+    private static HttpError refused(String reason) {
+        return new HttpError(503, "service_unavailable", reason);
+    }
+}

@@ -1,0 +1,87 @@
+package io.jumpmq.management.node;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.node.NodeId;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Judges the replicas of queues by this node's catalog and by the nodes that it could reach at construction. It asks no other node, so
+ * health checks, metrics and lists are not slowed down by the outage that they report.
+ */
+public final class ReplicaHealth {
+    private final Node node;
+    private final Map<NodeId, MemberState> members = new HashMap<>();
+
+    public ReplicaHealth(Node node) {
+        this.node = node;
+        node.cluster().members().forEach(state -> members.put(state.member().id(), state));
+    }
+
+    /** The quorum queues of some virtual hosts, in no order. */
+    public static Stream<QueueRecord> quorumQueues(Collection<VirtualHost> vhosts) {
+        return vhosts.stream()
+                .flatMap(vhost -> vhost.queues().stream())
+                .filter(queue -> queue.settings().quorum());
+    }
+
+    /** A queue's replicas. One that is not replicated counts as a set of one. */
+    public static ReplicaSet replicas(QueueRecord queue) {
+        ReplicaSet set = queue.replicas();
+        return set != null ? set : ReplicaSet.of(queue.site(), 1);
+    }
+
+    public boolean isOnline(NodeId id) {
+        MemberState state = members.get(id);
+        return state == null || state.isReachable();
+    }
+
+    public String name(NodeId id) {
+        MemberState state = members.get(id);
+        return state == null ? node.name() : state.member().name();
+    }
+
+    /** In alphabetical order. */
+    public List<String> names(Stream<NodeId> ids) {
+        return ids.map(this::name).sorted(Comparator.naturalOrder()).toList();
+    }
+
+    /** How many replicas a queue asks for. The default size does not apply to a node on its own. */
+    public int requested(QueueRecord queue) {
+        boolean isExplicit = queue.arguments().has("x-quorum-initial-group-size")
+                || queue.arguments().has("x-quorum-target-group-size")
+                || queue.policy().definition().containsKey("target-group-size");
+        return members.size() > 1 || isExplicit ? queue.targetReplicas() : 1;
+    }
+
+    /** How many replicas are in sync and reachable. */
+    public int available(QueueRecord queue) {
+        return (int) replicas(queue).inSync().stream().filter(this::isOnline).count();
+    }
+
+    public boolean isUnderReplicated(QueueRecord queue) {
+        return available(queue) < requested(queue);
+    }
+
+    /** Whether too few replicas are available to confirm a message. */
+    public boolean isBelowMinimum(QueueRecord queue) {
+        return !replicas(queue).hasMinimum(this::isOnline);
+    }
+
+    public boolean isLeaderless(QueueRecord queue) {
+        ReplicaSet set = replicas(queue);
+        return !set.hasLeader() || !isOnline(set.leader().node());
+    }
+
+    /** Whether a queue of either type serves no clients. */
+    public boolean isDown(QueueRecord queue) {
+        return isLeaderless(queue) || isBelowMinimum(queue);
+    }
+}

@@ -1,0 +1,72 @@
+# When the alerts on replication fire. Run with: promtool test rules jumpmq-alerts-test.yml
+rule_files:
+  - ../../main/grafana/jumpmq-alerts.yml
+tests:
+  - name: a failover is silent, and an outage is one alert for all nodes
+    interval: 1m
+    input_series:
+      - series: jumpmq_replication_leaderless_queues{job="mq", instance="n1"}
+        values: 0 7 0 0 2x5
+      - series: jumpmq_replication_leaderless_queues{job="mq", instance="n2"}
+        values: 0 7 0 0 2x5
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[4m])
+        eval_time: 4m
+      - expr: &firing count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="JumpMqQuorumQueuesDown"}', value: 1}]
+  - name: a queue with a leader but below its minimum is down
+    interval: 1m
+    input_series:
+      - series: jumpmq_replication_leaderless_queues{job="mq", instance="n1"}
+        values: 0x5
+      - series: jumpmq_replication_below_minimum_queues{job="mq", instance="n1"}
+        values: 1x5
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="JumpMqQuorumQueuesDown"}', value: 1}]
+  - name: a restart may leave queues under-replicated for a quarter of an hour
+    interval: 1m
+    input_series:
+      - series: jumpmq_replication_under_replicated_queues{job="mq", instance="n1"}
+        values: 12x20
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 14m
+      - expr: *firing
+        eval_time: 16m
+        exp_samples: [{labels: '{alertname="JumpMqQueuesUnderReplicated"}', value: 1}]
+  - name: only the follower that keeps lagging is named
+    interval: 1m
+    input_series:
+      - series: jumpmq_replication_lag_seconds{job="mq", instance="n1", follower="n2"}
+        values: 0.01 0.01 0.01 0.01 0.01 0.4 0.4
+      - series: jumpmq_replication_lag_seconds{job="mq", instance="n1", follower="n3"}
+        values: 0.4x6
+    promql_expr_test:
+      - expr: count by (alertname, follower) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="JumpMqFollowerLags", follower="n3"}', value: 1}]
+  - name: one restart that removes many followers is no flapping
+    interval: 1m
+    input_series:
+      - series: jumpmq_replication_removals_total{job="mq", instance="n1"}
+        values: 0 500x9 501+1x10
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="JumpMqFollowersFlap"}', value: 1}]
+  - name: one healed record is reported
+    interval: 1m
+    input_series:
+      - series: jumpmq_replication_healed_records_total{job="mq", instance="n1"}
+        values: 0x5 1x5
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+      - expr: *firing
+        eval_time: 7m
+        exp_samples: [{labels: '{alertname="JumpMqRecordsHealed"}', value: 1}]
