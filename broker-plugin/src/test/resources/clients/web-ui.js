@@ -298,7 +298,7 @@ const scenarios = {
     await window.close();
   },
 
-  /** Node n3 is down. The ring has one queue of weight 1 on each of n1 and n2, and one of weight 2 on n3. */
+  /** Node n3 is down. The ring has a quorum queue of weight 1 on each of n1 and n2, and a classic one of weight 2 on n3. */
   async outage(browser) {
     const window = await Window.open(browser);
     const {page} = window;
@@ -323,19 +323,24 @@ const scenarios = {
     await page.getByText('25.0 % of the keys move to destinations that are down').waitFor();
     const labels = (await page.locator('.flows text').allTextContents()).map(label => label.split(' ')[0]);
     assert.strictEqual(new Set(labels).size, 3, `${labels}`);
+    await banner('50.0 % of the keys go to queues with fewer replicas than requested');
+    await page.getByRole('table', {name: "Replicas of the ring's queues"}).getByText('2 of 3').first().waitFor();
     await page.screenshot({path: path.join(shots, 'ring-outage-1280.png'), fullPage: true});
 
     await window.visit('queues');
     await row('orders.region-europe.3').locator('.badge.bad', {hasText: 'down'}).waitFor();
-    assert.match(await row('orders.region-europe.3').innerText(), /n3\s+quorum.*down\s+–\s+–\s+–/s);
+    assert.match(await row('orders.region-europe.3').innerText(), /n3\s+classic.*down\s+–\s+–\s+–/s);
     await page.getByLabel('Filter by name').fill('europe.3');
     await page.getByText('1 of 3 queues').waitFor();
     await window.visit('connections');
     await page.getByText('1 connection', {exact: true}).waitFor();
     await window.visit('queues', '/', 'orders.region-europe.3');
     await banner('This queue is down.');
-    await banner('Not replicated.');
     await page.locator('.facts div', {hasText: /^Messages–$/}).waitFor();
+    await window.visit('queues', '/', 'orders.region-europe.2');
+    await banner('Under-replicated. 2 of 3 requested replicas');
+    await page.getByRole('table', {name: 'Replicas'}).locator('tr', {hasText: /^n3followerunreachable/}).waitFor();
+    await page.screenshot({path: path.join(shots, 'queue-replicas-1280.png'), fullPage: true});
 
     await window.visit('overview');
     await row('n3').waitFor();

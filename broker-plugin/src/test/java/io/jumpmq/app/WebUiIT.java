@@ -111,7 +111,8 @@ class WebUiIT {
                     Channel channel = connection.createChannel();
                     String queue = "orders.region-europe." + i;
                     channel.exchangeDeclare("orders", "x-consistent-hash", true);
-                    channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "quorum"));
+                    channel.queueDeclare(
+                            queue, true, false, false, i == 3 ? Map.of() : Map.of("x-queue-type", "quorum"));
                     channel.queueBind(queue, "orders", i == 3 ? "2" : "1");
                     channel.basicPublish("", queue, null, new byte[1]);
                 }

@@ -23,6 +23,7 @@ export const POLICY = {
     ...LIMITS,
     ...DEAD_LETTERS,
     ...CONSUMERS,
+    "target-group-size": ["number", "Quorum queues only: the number of replicas to grow to."],
     "alternate-exchange": ["text", "Exchanges only: the exchange that receives unroutable messages."],
 };
 
@@ -30,6 +31,7 @@ export const POLICY = {
 export const QUEUE_ARGUMENTS = {
     ...Object.fromEntries(Object.entries({ ...LIMITS, ...DEAD_LETTERS, ...CONSUMERS }).map(([name, told]) => [`x-${name}`, told])),
     "x-queue-type": ["text", "classic or quorum."],
+    "x-quorum-initial-group-size": ["number", "Quorum queues only: the number of replicas. Default: 3."],
     "x-single-active-consumer": ["boolean", "Delivers to only one consumer at a time."],
     "x-max-priority": ["number", "The highest message priority, at most 255."],
 };

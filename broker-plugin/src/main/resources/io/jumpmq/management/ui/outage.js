@@ -58,7 +58,7 @@ export function clusterBanner(cluster) {
         outageBanner(
             "cluster",
             `${subject} unreachable.`,
-            `${their} queues are down; lists and totals exclude ${their.toLowerCase()} clients and messages.`,
+            `${their} classic queues are down; lists and totals exclude ${their.toLowerCase()} clients and messages.`,
             !cluster.quorum && " There is no quorum: declarations and other changes are refused.",
         )
     );

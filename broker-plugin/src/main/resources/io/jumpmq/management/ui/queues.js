@@ -12,6 +12,7 @@ import { listing } from "./listing.js";
 import { isDown, outageBanner, stateBadge } from "./outage.js";
 import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, jsonText, notice, table, textInput } from "./parts.js";
 import { publishForm } from "./publish.js";
+import { replicaBanners, replicaCount, replicasCard } from "./replicas.js";
 import { href } from "./routes.js";
 import { vhostChoice } from "./vhosts.js";
 
@@ -44,34 +45,16 @@ const current = queue => (isDown(queue) ? {} : queue);
 
 const counts = (title, value, format, more) => figures(title, queue => value(current(queue)), format, more);
 
-/** How a queue has asked for replication; null if it has not. */
-function replicationAsked(queue) {
-    const policy = queue.effective_policy_definition ?? {};
-    if (queue.type === "quorum") {
-        return queue.arguments["x-quorum-initial-group-size"] === 1 ? null : "it is a quorum queue";
-    }
-    const single = policy["ha-mode"] === "exactly" && policy["ha-params"] === 1;
-    return policy["ha-mode"] && !single ? `its policy sets ha-mode to ${policy["ha-mode"]}` : null;
-}
-
 function banners(queue) {
-    const asked = replicationAsked(queue);
     return [
         isDown(queue) &&
             outageBanner(
                 "down",
                 "This queue is down.",
-                `Its node ${queue.node} is unreachable, so its counts are unknown. `,
-                "Messages to it are nacked, or dropped if published without confirms.",
+                queue.members?.length > 1 ? "It has no leader with enough replicas in sync" : `Its node ${queue.node} is unreachable`,
+                ", so its counts are unknown. Messages to it are nacked, or dropped if published without confirms.",
             ),
-        asked !== null &&
-            (queue.members?.length ?? 1) === 1 &&
-            h(
-                "p",
-                { class: "banner warning", "data-key": "copies" },
-                h("strong", null, "Not replicated."),
-                ` Although ${asked}, this queue has one copy, on ${queue.node}, and is unavailable while that node is down.`,
-            ),
+        replicaBanners(queue),
     ];
 }
 
@@ -82,6 +65,7 @@ const COLUMNS = [
     { title: "Type", sort: "type", wide: true, cell: q => q.type },
     { title: "Features", wide: true, cell: features },
     { title: "State", sort: "state", cell: state },
+    { title: "Replicas", minor: true, cell: replicaCount },
     counts("Ready", q => q.messages_ready, count, { sort: "messages_ready" }),
     counts("Unacked", q => q.messages_unacknowledged, count, { sort: "messages_unacknowledged", minor: true }),
     counts("Consumers", q => q.consumers, count, { sort: "consumers", minor: true }),
@@ -127,6 +111,7 @@ export function queuePage(view) {
     const [vhost, name] = view.names;
     const warnings = h("div", { class: "banners" });
     const what = h("div");
+    const replicas = h("div");
     const depths = h("div", { class: "plot" });
     const rates = h("div", { class: "plot" });
     const consumers = h("div");
@@ -136,6 +121,7 @@ export function queuePage(view) {
     view.add(
         warnings,
         card("Queue", what),
+        replicas,
         h("div", { class: "card" }, span.element, h("div", { class: "columns" }, depths, rates)),
         card("Consumers", consumers),
         card("Bindings", bindings, folded("Bind to an exchange", bindFrom(view, vhost, name))),
@@ -151,6 +137,7 @@ export function queuePage(view) {
         ]);
         const known = current(queue);
         patch(warnings, banners(queue));
+        patch(replicas, replicasCard(queue));
         patch(
             what,
             facts([

@@ -4,6 +4,7 @@ import { h, patch } from "./dom.js";
 import { count, counted, dateTime, decimal, percent, probability } from "./format.js";
 import { downWarning, incomplete, ringBanners, ringsBanner } from "./outage.js";
 import { attempt, badge, card, confirm, facts, notice, table } from "./parts.js";
+import { ringReplicaBanner, ringReplicasCard } from "./replicas.js";
 import { keyOf, ringFigure, Tones } from "./ring-figure.js";
 import { KeyTester } from "./ring-keys.js";
 import { ChangePlan } from "./ring-plan.js";
@@ -142,6 +143,7 @@ export function ringPage(view) {
     const figure = h("div", { class: "figure" });
     const judged = h("div");
     const nodes = h("div");
+    const replicas = h("div");
     const hot = h("div");
     const history = h("div");
 
@@ -205,6 +207,7 @@ export function ringPage(view) {
             card("Where does a key go?", tester.element),
             card("Uniformity", judged),
         ),
+        replicas,
         nodes,
         card("Hot keys", hot),
         card("Change history", history),
@@ -215,7 +218,8 @@ export function ringPage(view) {
         const outageChanged = state.ring?.down_share !== ring.down_share;
         state.ring = ring;
         ring.destinations.forEach(destination => tones.of(keyOf(destination)));
-        patch(banners, ringBanners(ring));
+        patch(banners, ringBanners(ring), ringReplicaBanner(ring));
+        patch(replicas, ringReplicasCard(vhost, ring));
         editor.show(ring);
         draw();
         patch(
