@@ -5,6 +5,7 @@ import io.jumpmq.cli.Console;
 import io.jumpmq.cli.DemoCommand;
 import io.jumpmq.cli.JumpMqCommand;
 import io.jumpmq.cli.ctl.CtlCommand;
+import io.jumpmq.cli.ctl.QueuesCommand;
 import io.jumpmq.cli.perf.PerfCommand;
 import java.security.Security;
 import java.util.List;
@@ -34,6 +35,7 @@ public final class Main {
                 new ConfigCommand(console),
                 new PerfCommand(console),
                 new CtlCommand(console),
+                new QueuesCommand(console),
                 new DemoCommand(console, Main::embedded));
     }
 

@@ -351,7 +351,7 @@ public final class OperatorChannel {
                         done.complete(stats);
                     }
                 };
-                queue.port().statNow(home, answer);
+                queue.port().stat(home, answer);
             }
         });
         return done;

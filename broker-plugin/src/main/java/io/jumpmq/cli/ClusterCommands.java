@@ -267,6 +267,18 @@ final class ClusterCommands {
                     + queue.path("vhost").asText()
                     + "' is moving, and will lose the messages that are on that node.\n");
         }
+        for (JsonNode queue : all.path("unsynchronized_queues")) {
+            text.append(
+                    "Queue '" + queue.path("name").asText() + "' in virtual host '"
+                            + queue.path("vhost").asText()
+                            + "' has no other replica in sync. It will be down until 'jumpmq queues force-leader', which may lose messages.\n");
+        }
+        if (all.path("replica_count").asInt() > 0) {
+            text.append(String.format(
+                    Locale.ROOT,
+                    "%,d other queues lose a replica, but no messages.%n",
+                    all.path("replica_count").asInt()));
+        }
         for (JsonNode ring : all.path("rings")) {
             text.append(String.format(
                     Locale.ROOT,

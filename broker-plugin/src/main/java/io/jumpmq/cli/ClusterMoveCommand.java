@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -19,7 +20,8 @@ import picocli.CommandLine.Parameters;
         name = "move",
         description = {
             "Moves a queue with its messages to another node, and waits for the move to finish.",
-            "Clients stay connected, and no key moves to another queue. Interrupting the command does not stop the move."
+            "Clients stay connected, and no key moves to another queue. Interrupting the command does not stop the move;",
+            "a move to the queue's present node does."
         },
         mixinStandardHelpOptions = true)
 final class ClusterMoveCommand implements Callable<Integer> {
@@ -73,10 +75,11 @@ final class ClusterMoveCommand implements Callable<Integer> {
         }
         progress("");
         boolean isDone = !document.path("move").isObject();
-        String home = document.path("node").asText();
+        String home =
+                document.path("move").path("to").asText(document.path("node").asText());
         if (!home.equals(to)) {
-            throw new RefusedException("queue '" + name + "' is on node " + home + ": node " + to
-                    + " was removed from the cluster during the move, or the queue was moved again");
+            throw new RefusedException("queue '" + name + "' is on node " + home + ": the move was cancelled, or node "
+                    + to + " failed or left the cluster");
         }
         double seconds = (System.nanoTime() - begun) / NANOS;
         console.print(
@@ -102,12 +105,13 @@ final class ClusterMoveCommand implements Callable<Integer> {
 
     /** How far a move is. */
     static String left(JsonNode move) {
-        return move.path("from_reachable").asBoolean()
-                ? String.format(
-                        Locale.ROOT,
-                        "%,d messages left",
-                        move.path("messages_left").asLong())
-                : "node " + move.path("from").asText() + " is unreachable; the move resumes when it returns";
+        for (String end : List.of("from", "to")) {
+            if (!move.path(end + "_reachable").asBoolean(true)) {
+                return "waiting for node " + move.path(end).asText() + ", which is unreachable";
+            }
+        }
+        return String.format(
+                Locale.ROOT, "%,d messages left", move.path("messages_left").asLong());
     }
 
     private void progress(String text) {

@@ -30,7 +30,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             "3:the broker is unreachable or refused the request",
             "70:internal error"
         },
-        footer = "%n'server' and 'ctl' have their own exit codes; see their help.")
+        footer = "%n'server', 'ctl' and 'queues' have their own exit codes; see their help.")
 public final class JumpMqCommand {
     static final int OK = 0;
     static final int NO = 1;

@@ -25,8 +25,15 @@ final class RingHealth {
     private static final int MAX_NAMES = 5;
     private static final List<String> OF_RING =
             List.of("down_share", "unanswered_nodes", "routed", "unroutable", "verdict", "p_value", "hot_keys");
-    private static final List<String> OF_DESTINATION =
-            List.of("node", "state", "messages", "messages_ready", "messages_unacknowledged", "consumers", "routed");
+    private static final List<String> OF_DESTINATION = List.of(
+            "node",
+            "state",
+            "messages",
+            "messages_ready",
+            "messages_unacknowledged",
+            "consumers",
+            "routed",
+            "replication");
 
     private final JsonNode ring;
     private final Map<String, JsonNode> destinations = new LinkedHashMap<>();
@@ -76,6 +83,15 @@ final class RingHealth {
         if (!inState("stopped").isEmpty()) {
             text.append("WARNING: delivery has stopped at a damaged message in ")
                     .append(listed(inState("stopped")))
+                    .append(".\n");
+        }
+        List<String> underReplicated = inState("running").stream()
+                .filter(name ->
+                        destination(name).at("/replication/under_replicated").asBoolean())
+                .toList();
+        if (!underReplicated.isEmpty()) {
+            text.append("WARNING: fewer replicas than requested are in sync for ")
+                    .append(listed(underReplicated))
                     .append(".\n");
         }
         return text.toString();

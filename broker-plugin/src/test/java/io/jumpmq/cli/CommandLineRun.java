@@ -3,6 +3,7 @@ package io.jumpmq.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.cli.ctl.CtlCommand;
+import io.jumpmq.cli.ctl.QueuesCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintWriter;
@@ -19,7 +20,7 @@ public record CommandLineRun(int code, String out, String err) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         StringWriter err = new StringWriter();
         Console console = new Console(new ByteArrayInputStream(input), out, new PrintWriter(err, true), false, false);
-        int code = JumpMqCommand.run(console, List.of(new CtlCommand(console)), arguments);
+        int code = JumpMqCommand.run(console, List.of(new CtlCommand(console), new QueuesCommand(console)), arguments);
         return new CommandLineRun(code, out.toString(UTF_8), err.toString());
     }
 }

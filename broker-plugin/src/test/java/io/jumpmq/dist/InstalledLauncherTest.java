@@ -74,6 +74,7 @@ class InstalledLauncherTest {
         "rabbitmqctl, ctl",
         "rabbitmq-diagnostics, ctl",
         "rabbitmq-upgrade, ctl",
+        "rabbitmq-queues, queues",
         "rabbitmq-plugins, plugins",
         "rabbitmq-server, server"
     })

@@ -35,7 +35,18 @@ final class ClusterVerbs {
         all.put("await_online_nodes", new Verb("await_online_nodes <count>", 1, 1, ClusterVerbs::awaitNodes));
         all.put(
                 "check_if_node_is_quorum_critical",
-                new Verb("check_if_node_is_quorum_critical", 0, 0, ClusterVerbs::checkQuorum));
+                new Verb("check_if_node_is_quorum_critical", 0, 0, (ctl, arguments) -> QuorumChecks.critical(ctl)));
+        all.put(
+                "check_for_quorum_queues_without_an_elected_leader",
+                new Verb(
+                        "check_for_quorum_queues_without_an_elected_leader [--across-all-vhosts] <pattern>",
+                        1,
+                        1,
+                        (ctl, arguments) -> QuorumChecks.leaders(ctl, arguments.get(0), ctl.acrossAllVhosts)));
+        all.put(
+                "quorum_status",
+                new Verb(
+                        "quorum_status <queue>", 1, 1, (ctl, arguments) -> QuorumChecks.status(ctl, arguments.get(0))));
         all.put(
                 "check_if_node_is_mirror_sync_critical",
                 new Verb("check_if_node_is_mirror_sync_critical", 0, 0, ClusterVerbs::checkMirrors));
@@ -137,6 +148,7 @@ final class ClusterVerbs {
         JsonNode belongings = ctl.client().get(ManagementClient.path("cluster", "nodes", node, "belongings"));
         tell(ctl, belongings.path("queues"), "will be deleted");
         tell(ctl, belongings.path("moving_queues"), "is moving, and will lose the messages that are on that node");
+        tell(ctl, belongings.path("unsynchronized_queues"), "has no other replica in sync, and may lose messages");
         String note = belongings.path("voting_note").asText();
         if (!note.isEmpty()) {
             ctl.say("Afterwards: " + note);
@@ -184,13 +196,6 @@ final class ClusterVerbs {
             }
             throw e;
         }
-    }
-
-    private static void checkQuorum(CtlCommand ctl, List<String> arguments) {
-        String node = Overview.of(ctl).node();
-        ctl.banner("Checking if node " + node + " is critical for quorum of any quorum queues ...");
-        ctl.client().get(ManagementClient.path("health", "checks", "node-is-quorum-critical"));
-        ctl.say("Node " + node + " reported no quorum queues with minimum quorum");
     }
 
     private static void checkMirrors(CtlCommand ctl, List<String> arguments) {

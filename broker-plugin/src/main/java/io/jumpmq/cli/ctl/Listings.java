@@ -157,7 +157,12 @@ final class Listings {
                     "state",
                     "type",
                     "vhost",
-                    "node"),
+                    "node",
+                    "leader",
+                    "members",
+                    "online",
+                    "in_sync",
+                    "under_replicated=replication.under_replicated"),
             List.of("name", "messages"),
             true);
 

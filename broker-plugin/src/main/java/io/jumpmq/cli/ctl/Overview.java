@@ -9,7 +9,7 @@ import java.util.stream.StreamSupport;
 
 /** What a node tells of itself first. */
 record Overview(JsonNode document) {
-    static Overview of(CtlCommand ctl) {
+    static Overview of(VerbCommand ctl) {
         return new Overview(ctl.client().get(ManagementClient.path("overview")));
     }
 

@@ -19,6 +19,14 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
 
     private static final Pattern NUMBER = Pattern.compile("-\\d+(\\.\\d+)?");
 
+    /** A row for each document, whose fields are named as the columns. */
+    static Rows of(List<String> columns, Iterable<JsonNode> documents) {
+        List<List<JsonNode>> rows = new ArrayList<>();
+        documents.forEach(
+                document -> rows.add(columns.stream().map(document::path).toList()));
+        return new Rows(columns, rows);
+    }
+
     /** Tab-separated, as it is meant for scripts. */
     String tabbed(boolean headers) {
         StringBuilder text = new StringBuilder();

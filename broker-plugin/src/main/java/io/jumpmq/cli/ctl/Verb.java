@@ -14,12 +14,4 @@ record Verb(String usage, int min, int max, Action action) {
     interface Action {
         void run(CtlCommand ctl, List<String> arguments) throws InterruptedException;
     }
-
-    void requireArguments(List<String> arguments) {
-        if (arguments.size() < min) {
-            throw CtlException.usage("not enough arguments. Usage: " + usage);
-        } else if (arguments.size() > max) {
-            throw CtlException.usage("too many arguments. Usage: " + usage);
-        }
-    }
 }

@@ -62,10 +62,4 @@ final class Verbs {
         });
         return summaries;
     }
-
-    static String help() {
-        StringBuilder text = new StringBuilder("Usage: jumpmq ctl [OPTIONS] VERB [ARGUMENTS]\n\n");
-        summaries().forEach((usage, summary) -> text.append("  " + usage + "\n      " + summary + "\n"));
-        return text.append("\n'jumpmq ctl --help' lists the options.\n").toString();
-    }
 }

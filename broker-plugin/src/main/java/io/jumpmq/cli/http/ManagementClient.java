@@ -102,6 +102,11 @@ public final class ManagementClient {
         ask("DELETE", path, null);
     }
 
+    /** Deletes what a document names, and returns the answer. */
+    public JsonNode delete(String path, Object document) {
+        return ask("DELETE", path, document);
+    }
+
     /** Closes a connection, or several, and tells their clients why. */
     public void close(String path, String reason) {
         ask("DELETE", path, null, "X-Reason", reason);

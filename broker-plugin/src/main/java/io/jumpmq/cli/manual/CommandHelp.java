@@ -1,6 +1,6 @@
 package io.jumpmq.cli.manual;
 
-import io.jumpmq.cli.ctl.CtlCommand;
+import io.jumpmq.cli.ctl.VerbCommand;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -51,7 +51,7 @@ public record CommandHelp(
         List<Table> tables = List.of(
                 new Table("Arguments", arguments(spec)),
                 new Table("Options", options(spec)),
-                new Table("Verbs", rows(spec.userObject() instanceof CtlCommand ? CtlCommand.verbs() : Map.of())),
+                new Table("Verbs", rows(spec.userObject() instanceof VerbCommand verbs ? verbs.verbs() : Map.of())),
                 new Table(
                         "Commands",
                         subcommands.stream()

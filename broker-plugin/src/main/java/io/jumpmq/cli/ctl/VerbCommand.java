@@ -1,0 +1,278 @@
+package io.jumpmq.cli.ctl;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.Console;
+import io.jumpmq.cli.http.Connect;
+import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.text.Suggestion;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** A command in the style of RabbitMQ's tools: a verb with arguments, and the options, formats and exit codes that they share. */
+@Command(
+        mixinStandardHelpOptions = true,
+        exitCodeOnInvalidInput = CtlException.USAGE,
+        exitCodeListHeading = "%nExit codes, as in rabbitmqctl:%n",
+        exitCodeList = {
+            "0:success",
+            "64:invalid usage",
+            "65:not found, or invalid data",
+            "67:no such user",
+            "69:the broker is unreachable or refused the request",
+            "70:already exists, or unsupported verb",
+            "75:timeout"
+        })
+@SuppressWarnings("UnusedVariable") // Options that scripts give and that mean nothing here have to be taken.
+public abstract class VerbCommand implements Callable<Integer> {
+    static final long POLL_MILLIS = 200;
+
+    private final Console console;
+    private final String command;
+
+    @Mixin
+    private final Connect connect = new Connect();
+
+    private @Nullable ManagementClient client;
+
+    @Option(
+            names = {"-p", "--vhost"},
+            paramLabel = "VHOST",
+            description = "The virtual host. Default: /.")
+    String vhost = "/";
+
+    @Option(
+            names = "--formatter",
+            paramLabel = "FORMAT",
+            description = "Output format: table (default), json, csv or pretty_table.")
+    private String formatter = "table";
+
+    @Option(
+            names = {"-q", "--quiet"},
+            description = "Omit banners.")
+    private boolean quiet;
+
+    @Option(
+            names = {"-s", "--silent"},
+            description = "Omit banners and header rows.")
+    private boolean silent;
+
+    @Option(names = "--no-table-headers", description = "Omit header rows.")
+    private boolean noTableHeaders;
+
+    @Option(
+            names = {"-t", "--timeout"},
+            paramLabel = "SECONDS",
+            description = "How long a verb waits for its result. Default: 300.")
+    long timeoutSeconds = 300;
+
+    @Option(
+            names = {"-n", "--node"},
+            paramLabel = "NODE",
+            description =
+                    "Accepted for compatibility; --uri selects the node. Naming another node of the cluster is an error.")
+    private @Nullable String node;
+
+    @Option(
+            names = {"-l", "--longnames"},
+            description = "Accepted for compatibility and ignored.")
+    private boolean longNames;
+
+    /** A verb with its arguments, ready to run. */
+    interface Task {
+        void run() throws InterruptedException;
+    }
+
+    VerbCommand(Console console, String name) {
+        this.console = console;
+        this.command = "jumpmq " + name;
+    }
+
+    /** The usage of each supported verb, in alphabetical order, with a sentence that describes it. */
+    public abstract Map<String, String> verbs();
+
+    /** The verb on the command line. */
+    abstract @Nullable String verb();
+
+    /** Finds a verb and checks the number of its arguments. */
+    abstract Task task(String name);
+
+    @Override
+    public final Integer call() throws InterruptedException {
+        try {
+            String verb = verb();
+            if (verb == null || verb.equals("help")) {
+                console.print(help());
+                return verb == null ? CtlException.USAGE : 0;
+            }
+            Task task = task(verb);
+            requireFormatter();
+            requireNoOtherNode();
+            task.run();
+            return 0;
+        } catch (CtlException e) {
+            error(String.valueOf(e.getMessage()));
+            return e.code();
+        } catch (ManagementException e) {
+            error("Error:\n"
+                    + (e.isNotFound() && !hasVhost() ? "Virtual host '" + vhost + "' does not exist" : e.getMessage()));
+            return e.status() == 404 ? CtlException.DATA : CtlException.UNAVAILABLE;
+        } catch (IllegalArgumentException e) {
+            error("Error (argument validation): " + e.getMessage());
+            return CtlException.USAGE;
+        }
+    }
+
+    private String help() {
+        StringBuilder text = new StringBuilder("Usage: " + command + " [OPTIONS] VERB [ARGUMENTS]\n\n");
+        verbs().forEach((usage, summary) -> text.append("  " + usage + "\n      " + summary + "\n"));
+        return text.append("\n'" + command + " --help' lists the options.\n").toString();
+    }
+
+    <V> V find(String name, Map<String, V> verbs) {
+        V known = verbs.get(name);
+        if (known == null) {
+            throw new CtlException(
+                    CtlException.USAGE,
+                    "Command '" + name + "' not found" + Suggestion.of(name, verbs.keySet()) + " ('" + command
+                            + " help' lists the verbs)");
+        }
+        return known;
+    }
+
+    static void requireArguments(List<String> arguments, String usage, int min, int max) {
+        if (arguments.size() < min) {
+            throw CtlException.usage("not enough arguments. Usage: " + usage);
+        } else if (arguments.size() > max) {
+            throw CtlException.usage("too many arguments. Usage: " + usage);
+        }
+    }
+
+    /** A script for RabbitMQ must not drain or stop one node while it means another. */
+    private void requireNoOtherNode() {
+        if (node == null) {
+            return;
+        }
+        JsonNode cluster;
+        try {
+            cluster = client().get(ManagementClient.path("cluster"));
+        } catch (ManagementException e) {
+            return; // The verb may wait for the broker, or start it; else it says what is wrong.
+        }
+        String asked = cluster.path("node").asText();
+        if (!node.equals(asked)
+                && cluster.path("nodes").findValuesAsText("name").contains(node)) {
+            throw CtlException.usage(
+                    "--uri points to node " + asked + ", not to " + node + "; set --uri to the HTTP API of " + node);
+        }
+    }
+
+    private boolean hasVhost() {
+        try {
+            client().get(ManagementClient.path("vhosts", vhost));
+            return true;
+        } catch (ManagementException e) {
+            return !e.isNotFound();
+        }
+    }
+
+    private void error(String text) {
+        console.flush();
+        console.err().println(text);
+    }
+
+    private void requireFormatter() {
+        if (!List.of("table", "json", "csv", "pretty_table", "erlang", "string").contains(formatter)) {
+            throw CtlException.usage("--formatter must be table, json, csv or pretty_table, not '" + formatter + "'");
+        }
+    }
+
+    Console console() {
+        return console;
+    }
+
+    ManagementClient client() {
+        if (client == null) {
+            client = connect.client();
+        }
+        return client;
+    }
+
+    void deleteIfThere(String path) {
+        ifThere(() -> client().delete(path));
+    }
+
+    /** Asks for something; nothing happens if what it is about is not there. */
+    void ifThere(Runnable request) {
+        try {
+            request.run();
+        } catch (ManagementException e) {
+            if (!e.isNotFound()) {
+                throw e;
+            }
+        }
+    }
+
+    /** Asks until the broker is there and answers anything but 503, as a check does that fails; for --timeout at most. */
+    void await(Runnable request) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
+        while (true) {
+            try {
+                request.run();
+                return;
+            } catch (ManagementException e) {
+                if (e.status() != ManagementException.NO_ANSWER && e.status() != ManagementException.STOPPED) {
+                    throw e;
+                } else if (System.nanoTime() - deadline > 0) {
+                    throw new CtlException(CtlException.TIMEOUT, "Error:\n" + e.getMessage());
+                }
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+    }
+
+    boolean asJson() {
+        return formatter.equals("json");
+    }
+
+    /** What is said before a verb does its work: to people, not to programs. */
+    void banner(String text) {
+        if (!quiet && !silent && !formatter.equals("json") && !formatter.equals("csv")) {
+            console.print(text + "\n");
+        }
+    }
+
+    /** What a verb tells people when it is done. */
+    void say(String text) {
+        if (!silent) {
+            console.print(text + "\n");
+        }
+    }
+
+    void print(Rows rows) {
+        boolean headers = !silent && !noTableHeaders;
+        console.print(
+                switch (formatter) {
+                    case "json" -> rows.json();
+                    case "csv" -> rows.csv(headers);
+                    case "pretty_table" -> rows.framed();
+                    default -> rows.tabbed(headers);
+                });
+    }
+
+    /** A document as it is, or a text for people. */
+    void print(JsonNode document, String text) {
+        console.print(asJson() ? document + "\n" : text);
+    }
+
+    String line(String format, Object... values) {
+        return String.format(Locale.ROOT, format, values);
+    }
+}
