@@ -1,6 +1,6 @@
 #!/bin/sh
 # An operator's day with three nodes under load: a ring over all of them, another weight, a node that dies and comes back, a rolling
-# upgrade, a node that is replaced. Tells what moved, and fails if fewer messages are there than were confirmed.
+# upgrade, a node that is replaced. Fails if a publish is nacked, or a confirmed message is missing.
 . "$(dirname "$0")/nodes.sh"
 
 rate=${RATE:-200}
@@ -37,18 +37,14 @@ unload() {
         total=$(grep '^total' "$folder/load$through.log")
         rm "$folder/load$through.pid" "$folder/load$through.log"
         echo "Through n$through: confirmed ${total#*confirmed }"
+        case $total in *nacked*) exit 1 ;; esac
         expected=$((expected + $(echo "${total#*confirmed }" | tr -d , | cut -d ' ' -f 1)))
     done
 }
 
-# count [NODE]: how many there are, or at home there.
-count() {
-    on 1 ctl -s list_queues name messages node | awk -v node="${1:-}" 'node == "" || $3 == node { sum += $2 } END { print sum + 0 }'
-}
-
 # There may be more: a message can arrive although its confirm does not.
 require_all() {
-    found=$(count)
+    found=$(on 1 ctl -s list_queues messages | awk '{ sum += $1 } END { print sum + 0 }')
     [ "$found" -ge "$expected" ] || {
         echo "$found messages are there, and $expected were confirmed" >&2
         exit 1
@@ -57,12 +53,12 @@ require_all() {
     expected=$found
 }
 
-say "Three nodes, and a ring of twelve queues: four are at home on each"
+say "Three nodes, and a ring of twelve quorum queues: each node leads four"
 three
 for number in 1 2 3; do
     queues="" bindings=""
     for i in 1 2 3 4; do
-        queues="$queues,{\"name\":\"q$number$i\",\"vhost\":\"/\",\"durable\":true,\"auto_delete\":false,\"arguments\":{}}"
+        queues="$queues,{\"name\":\"q$number$i\",\"vhost\":\"/\",\"durable\":true,\"auto_delete\":false,\"arguments\":{\"x-queue-type\":\"quorum\"}}"
         bindings="$bindings,{\"source\":\"orders\",\"vhost\":\"/\",\"destination\":\"q$number$i\",\"destination_type\":\"queue\",\"routing_key\":\"10\",\"arguments\":{}}"
     done
     cat >"$folder/definitions.json" <<JSON
@@ -79,13 +75,13 @@ on 2 ring set orders q11=20 --yes
 unload 1 2 3
 require_all
 
-say "Node 3 dies; its queues are down, and nothing of theirs moves"
+say "Node 3 dies; the others take over its queues, and no key moves"
 load 1 2 3
 end 3 KILL
-on 1 ctl -s list_queues name state node | grep 'down.n3'
+on 1 queues quorum_status q31
 on 1 cluster status || true
 
-say "It comes back, with its messages"
+say "It comes back and catches up"
 begin 3
 on 1 ctl -q -t 120 await_online_nodes 3
 unload 1 2 3
@@ -107,20 +103,19 @@ require_all
 on 1 ring check orders
 
 say "Node 3 is lost for good, and a fresh one takes its place"
-gone=$(count n3)
+load 1 2
+on 3 ctl -q -t 120 await_online_quorum_plus_one
 end 3 KILL
 until on 1 cluster status >"$folder/status" && grep unreachable "$folder/status"; do sleep 0.2; done
 on 1 cluster forget n3 --yes
-expected=$((expected - gone))
 begin 4 --join 127.0.0.1:$((base + 13))
-on 1 ctl -q -t 120 await_online_nodes 3
 
-say "A queue of each of the others moves to the new node"
-load 1 2 4
-on 1 cluster move q11 n4
-on 1 cluster move q21 n4
+say "The new node gets a replica of each queue, and then its share of the leaders"
+load 4
+on 1 ctl -q -t 120 await_online_quorum_plus_one
+on 1 queues rebalance all
 unload 1 2 4
 require_all
 on 4 ring check orders
 
-say "Nothing was lost but what was on the lost disk: $gone messages"
+say "No publish was nacked, and no confirmed message was lost"

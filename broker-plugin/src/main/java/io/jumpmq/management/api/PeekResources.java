@@ -2,7 +2,6 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueueUnreachableException;
@@ -11,7 +10,6 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
-import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.security.Permission;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
