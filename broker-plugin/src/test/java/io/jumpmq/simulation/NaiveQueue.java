@@ -223,6 +223,17 @@ final class NaiveQueue {
         advance(downtimeMillis);
     }
 
+    /** The new leader knows that a message was requeued only from a later one that is claimed. With priorities, marks may be too many. */
+    void handOver() {
+        for (Message message : ready) {
+            message.requeued = unacknowledged.stream().anyMatch(held -> rank(held) == rank(message) && held.id > message.id);
+            message.recovered |= rules.quorum() || rules.maxPriority() > 0;
+        }
+        cancelled.clear();
+        turns = 0;
+        proceed();
+    }
+
     int ready() {
         return ready.size();
     }

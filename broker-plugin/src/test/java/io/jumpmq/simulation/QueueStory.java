@@ -1,5 +1,7 @@
 package io.jumpmq.simulation;
 
+import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.broker.loop.Loop;
 import static io.jumpmq.simulation.QueueRules.DEAD_LETTER_EXCHANGE;
 import static io.jumpmq.simulation.QueueRules.UNLIMITED;
 import static io.jumpmq.simulation.QueueRules.oneOf;
@@ -33,8 +35,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One queue with random {@link QueueRules}, in a whole broker on simulated disks, under random AMQP operations, memory limits and
- * restarts. After each operation the broker comes to rest, and its deliveries, confirms, dead letters and statistics must equal those
+ * One queue with random {@link QueueRules}, in a whole broker on simulated disks, under random AMQP operations, memory limits,
+ * restarts and hand-overs. After each operation the broker comes to rest, and its deliveries, confirms, dead letters and statistics must equal those
  * of a {@link NaiveQueue}.
  */
 final class QueueStory extends Story {
@@ -70,6 +72,7 @@ final class QueueStory extends Story {
     private final NaiveQueue model = new NaiveQueue(rules, this::expectDelivery);
     private final int maxBodyBytes = oneOf(random, 300, 300, 5_000, 5_000, 40_000, LARGE_BODY_BYTES);
     private final boolean setsExpiration = random.nextBoolean();
+    private final boolean handsOver;
     private final List<Worker> workers = new ArrayList<>();
 
     /** Deliveries from the queue that the model has not matched yet. */
@@ -87,13 +90,17 @@ final class QueueStory extends Story {
     private boolean hasDeadLetterRoute = true;
     private boolean deadLettersHaveWaited;
     private int lastId;
+    private long epoch = 1;
     private SimulatedNode node;
+    private HandedOverQueue port;
+    private Loop clientLoop;
     private SimulatedClient client;
     private ConfirmLedger.Account account;
 
     @SuppressWarnings("NullAway.Init") // The story begins by starting a node.
     QueueStory(long seed) {
         super(seed);
+        handsOver = seed % 2 == 1;
     }
 
     @Override
@@ -120,7 +127,7 @@ final class QueueStory extends Story {
 
     private void operate() throws IOException {
         Worker worker = workers.get(random.nextInt(WORKERS));
-        switch (random.nextInt(40)) {
+        switch (random.nextInt(handsOver ? 43 : 40)) {
             case 0, 1, 2, 3, 4, 5, 6 -> publish();
             case 7 -> rejectManyDuringAlarm(worker);
             case 8, 9, 10 -> repeat(40, this::publish);
@@ -136,6 +143,7 @@ final class QueueStory extends Story {
             case 36 -> changePolicy();
             case 37 -> restart(random.nextBoolean());
             case 38 -> purge();
+            case 40, 41, 42 -> handOver();
             default -> {
                 trace("page out");
                 node.pageOut();
@@ -177,11 +185,18 @@ final class QueueStory extends Story {
             releaseDeadLetters(); // They count towards the length limit.
         }
         String name = account.publish(QUEUE);
+        boolean hadAlarm = !node.broker().backpressure().alarms().isEmpty();
         client.publish(CONTROL, "", QUEUE, properties, body(message));
         rest();
         if (client.isHeldByAlarm()) {
             counts.add("blocked publishes");
             withAmpleMemory(this::rest);
+        }
+        if (handsOver && hadAlarm) { // A node of a cluster reads the message, and parks it until it looks again.
+            withAmpleMemory(() -> {
+                clientLoop.run(client::mustWait);
+                rest();
+            });
         }
         (model.publish(message) ? expectedConfirms : expectedNacks).add(name);
     }
@@ -378,14 +393,26 @@ final class QueueStory extends Story {
         counts.add("recovered messages", model.ready());
     }
 
+    /** The leader resigns and another starts on its log. Consumers stay, and keep what they hold. */
+    private void handOver() {
+        awaitConfirms();
+        trace("hand over");
+        counts.add("claims", port.handOver(node, clientLoop, ++epoch));
+        rest();
+        model.handOver();
+    }
+
     private void start(long nowMillis) throws IOException {
         Simulation simulation = Simulation.anyOrder(random, nowMillis);
+        SimulatedStore store = new SimulatedStore(simulation, catalogDisk, messageDisk);
+        port = new HandedOverQueue(QUEUE, store.messages());
         node = new SimulatedNode(
                 simulation,
-                new SimulatedStore(simulation, catalogDisk, messageDisk),
-                new SimulatedNode.Shape(3, memoryBytes, maxBodyBytes == LARGE_BODY_BYTES ? 512 << 10 : 16 << 20));
-        client = new SimulatedClient(
-                node, 1, node.loops().get(random.nextInt(node.loops().size())), this::received);
+                store,
+                new SimulatedNode.Shape(3, memoryBytes, maxBodyBytes == LARGE_BODY_BYTES ? 512 << 10 : 16 << 20,
+                loops -> handsOver ? port : QueuePlacement.HERE));
+        clientLoop = node.loops().get(random.nextInt(node.loops().size()));
+        client = new SimulatedClient(node, 1, clientLoop, this::received);
         account = ledger.openAccount();
         send(CONTROL, new Method.ChannelOpen());
         call(CONTROL, new Method.ConfirmSelect(false));

@@ -24,6 +24,7 @@ class QueueStoryTest {
             "delivery_limit",
             "retried dead letters",
             "recovered messages",
+            "claims",
             "steps with paged messages",
             "steps with paged priorities");
 

@@ -50,15 +50,16 @@ final class ResumptionRoll {
     /** Runs an action once all loops of this node and the connected ones have resumed, or after {@value #MAX_WAIT_MILLIS} ms. */
     void whenComplete(Runnable action) {
         waiting.add(action);
-        check(action, FIRST_CHECK_MILLIS, MAX_WAIT_MILLIS);
+        check(action, FIRST_CHECK_MILLIS, loop.nowMillis() + MAX_WAIT_MILLIS);
     }
 
-    private void check(Runnable action, long intervalMillis, long leftMillis) {
+    private void check(Runnable action, long intervalMillis, long deadlineMillis) {
+        long leftMillis = deadlineMillis - loop.nowMillis();
         if (leftMillis <= 0 || isComplete()) {
             finish(action);
         } else if (waiting.contains(action)) {
             loop.schedule(
-                    () -> check(action, 2 * intervalMillis, leftMillis - intervalMillis),
+                    () -> check(action, 2 * intervalMillis, deadlineMillis),
                     Math.min(intervalMillis, leftMillis));
         }
     }

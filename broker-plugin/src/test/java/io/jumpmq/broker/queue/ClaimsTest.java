@@ -1,0 +1,188 @@
+package io.jumpmq.broker.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Test;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
+import static io.jumpmq.broker.queue.PublishOutcome.REFUSED;
+import static io.jumpmq.broker.queue.PublishOutcome.UNKNOWN;
+import static io.jumpmq.broker.queue.PublishOutcome.UNREACHABLE;
+import io.jumpmq.broker.queue.LeaderUnderTest.Client;
+
+/** Consumers resume with a new leader, and keep what they hold. */
+class ClaimsTest {
+    @Test
+    void claimedMessagesStayWithTheirConsumerAndCountAgainstItsPrefetch() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        Client lost = test.connect(2);
+        lost.subscribe(2, false);
+        test.here.subscribe(2, false);
+        test.here.publish(1, 2, 3, 4, 5);
+        test.leaders.connected.clear();
+        test.failOver();
+
+        test.here.resume();
+        assertThat(test.here.held).containsOnlyKeys("m2", "m4");
+        assertThat(test.here.heard).isEmpty();
+
+        test.here.settle(Settlement.ACK, "m4");
+        assertThat(test.here.heard).containsExactly("m1*");
+        assertThat(test.here.held.get("m1").deliveryCount()).isZero();
+        assertThat(test.drain()).containsExactly("m3*", "m5*");
+        assertThat(test.leader().figures().unacknowledged()).isEqualTo(2);
+    }
+
+    @Test
+    void claimedMessagesNeitherExpireNorCountAgainstTheLengthLimit() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of("x-max-length", 1, "x-message-ttl", 100));
+        test.here.subscribe(3, false);
+        test.here.publish(1, 2, 3);
+        test.failOver();
+        test.node.advance(500);
+
+        test.here.resume();
+
+        assertThat(test.here.held).containsOnlyKeys("m1", "m2", "m3");
+    }
+
+    @Test
+    void aNewLeaderWaitsOneSecondForAConnectedNode() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        Client late = test.connect(2);
+        late.subscribe(2, false);
+        test.here.publish(1, 2);
+        test.here.subscribe(1, false);
+        test.failOver();
+        test.here.resume();
+        test.node.advance(999);
+        assertThat(test.here.answers).isEmpty();
+
+        test.node.advance(1);
+        assertThat(test.here.heard).containsExactly("m1*");
+
+        late.resume();
+        assertThat(late.attempts().get(0)).isEqualTo(Resumed.REFUSED);
+        assertThat(late.held).as("what was still ready").containsOnlyKeys("m2");
+        assertThat(test.drain()).isEmpty();
+    }
+
+    @Test
+    void theWaitEndsWhenTheMissingNodeDisconnects() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        test.connect(2);
+        test.failOver();
+        test.here.resume();
+
+        test.leaders.connected.clear();
+        test.node.advance(20);
+
+        assertThat(test.here.answers).hasSize(1);
+    }
+
+    @Test
+    void theLaterEpochWinsAConflict() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        Client stale = test.connect(2);
+        stale.subscribe(1, false);
+        test.here.publish(1);
+        test.here.subscribe(1, false);
+        test.failOver();
+        test.here.resume();
+        test.node.advance(1_000);
+        test.failOver();
+
+        stale.resume();
+        test.here.resume();
+
+        assertThat(stale.attempts()).containsExactly(Resumed.REFUSED);
+        assertThat(test.here.held).containsOnlyKeys("m1");
+        assertThat(test.here.heard).isEmpty();
+    }
+
+    @Test
+    void claimsFromBeforeTheRestartOfAnOnlyReplicaAreVoid() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        test.here.subscribe(1, false);
+        test.here.publish(1);
+        test.leaders.replace(test.node, false, 2, 2);
+
+        test.here.resume();
+
+        assertThat(test.here.attempts()).containsExactly(Resumed.REFUSED);
+        assertThat(test.here.heard).containsExactly("m1*");
+    }
+
+    @Test
+    void aClaimToAMessageThatHasLeftIsGone() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        test.here.subscribe(1, false);
+        test.here.publish(1);
+        test.run(() -> test.leader().settle(test.loop(), Settlement.ACK, test.here.held.get("m1")));
+        test.failOver();
+
+        test.here.resume();
+
+        assertThat(test.here.attempts()).containsExactly(Resumed.GONE);
+    }
+
+    @Test
+    void theSingleActiveConsumerStaysActive() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of("x-single-active-consumer", true));
+        Client first = test.connect(2);
+        first.subscribe(0, false);
+        test.here.subscribe(0, false);
+        test.failOver();
+        test.here.resume();
+        test.node.advance(1_000); // The first one is late, and loses its place.
+        test.here.publish(1);
+        test.failOver();
+
+        first.resume();
+        test.here.resume();
+        test.here.publish(2);
+
+        assertThat(test.here.heard).containsExactly("m2");
+        assertThat(first.heard).isEmpty();
+    }
+
+    @Test
+    void anExclusiveConsumerKeepsTheQueueFromANewcomer() throws IOException {
+        LeaderUnderTest test = new LeaderUnderTest(Map.of());
+        Client exclusive = test.connect(2);
+        exclusive.subscribe(0, true);
+        test.handOver();
+
+        test.here.resume();
+        test.here.subscribe(0, false);
+        exclusive.resume();
+        test.here.publish(1);
+
+        assertThat(test.here.heard).containsExactly("EXCLUSIVE_USE");
+        assertThat(exclusive.heard).containsExactly("m1");
+    }
+
+    @Test
+    void aSuspendedConsumerIsReplacedAndGetsAgainWhatItsLaneLost() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of("x-single-active-consumer", true));
+        Client remote = test.connect(2);
+        remote.subscribe(3, false);
+        test.here.subscribe(0, false);
+        test.here.publish(1, 2);
+        List<Delivery> sent = List.copyOf(remote.held.values());
+        remote.held.remove("m2");
+        test.run(() -> test.leader().suspend(test.loop(), remote.consumer));
+        test.here.publish(3, 4);
+        assertThat(remote.heard).containsExactly("m1", "m2");
+
+        remote.resume(new Resumption.Replaced(List.of(remote.consumer), sent));
+
+        assertThat(remote.heard).containsExactly("m2*", "m3");
+        assertThat(remote.held.get("m2").deliveryCount()).isZero();
+        remote.settle(Settlement.ACK, "m1");
+        assertThat(remote.held).containsOnlyKeys("m2", "m3", "m4");
+        assertThat(test.here.heard).isEmpty();
+    }
+}

@@ -1,0 +1,20 @@
+package io.jumpmq.broker.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import io.jumpmq.broker.queue.Origin;
+import io.jumpmq.broker.node.NodeId;
+import org.junit.jupiter.api.Test;
+import java.util.UUID;
+
+class StampsTest {
+    @Test
+    void theOriginThatResumedLongestAgoIsForgottenAtTheLimit() {
+        Stamps stamps = new Stamps();
+        NodeId node = new NodeId(new UUID(1, 1));
+        for (int i = 0; i <= Stamps.MAX_ORIGINS; i++) {
+            stamps.resume(new Stamps.History(new Origin(i, node, i, Stamps.MAX_ORIGINS + 1)));
+        }
+        assertThat(stamps.of(0)).isNull();
+        assertThat(stamps.of(1)).isNotNull();
+    }
+}

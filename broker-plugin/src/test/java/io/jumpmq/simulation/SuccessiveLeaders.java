@@ -1,0 +1,154 @@
+package io.jumpmq.simulation;
+
+import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.ReplicaLog;
+import io.jumpmq.broker.queue.MessageLog;
+import io.jumpmq.broker.queue.QueueLeader;
+import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.broker.runtime.QueueRegistry;
+import io.jumpmq.broker.runtime.MessageStore;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.node.Incarnation;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Set;
+import java.util.HashSet;
+import java.util.ArrayList;
+
+/** Runs one queue of a single node under one leader after another, all on the same log. It stands in for replication. */
+public class SuccessiveLeaders implements QueuePlacement, LogListener {
+    private static final Set<String> READING = Set.of("load", "loads", "read", "whenSafe", "isThrottled", "congestion");
+
+    /** The other nodes that a new leader waits for. */
+    public final Set<NodeId> connected = new HashSet<>();
+
+    /** The calls that have changed the log, by their names. */
+    public final List<String> writes = new ArrayList<>();
+
+    private final String name;
+    private final MessageStore store;
+    private final List<Runnable> unsafe = new ArrayList<>();
+    private boolean withholdsSafety;
+    private QueueRecord queue;
+    private QueueRegistry registry;
+    private ReplicaLog log;
+    private QueueLeader leader;
+
+    public SuccessiveLeaders(String name, MessageStore store) {
+        this.name = name;
+        this.store = store;
+    }
+
+    @Override
+    public QueuePort place(QueueRecord placed, QueueRegistry here) {
+        if (!placed.name().equals(name)) {
+            return here.run(placed);
+        }
+        queue = placed;
+        registry = here;
+        log = store.open(queue.id(), loop(), this);
+        lead();
+        loop().submit(recovered -> leader.start(recovered, 0), store.recovered(queue.id(), queue.settings()));
+        return leader;
+    }
+
+    @Override
+    public void deleted(QueueRecord deleted, QueueRegistry here) {
+        leader.deleted(here.loopOf(deleted));
+    }
+
+    @Override
+    public Set<NodeId> visitors() {
+        return connected;
+    }
+
+    public QueueLeader leader() {
+        return leader;
+    }
+
+    public Loop loop() {
+        return registry.loopOf(queue);
+    }
+
+    /** Runs an action on the queue's loop, and lets the node finish. */
+    public void run(SimulatedNode node, Runnable action) {
+        loop().run(action);
+        node.settle();
+    }
+
+    /** Gives the queue a replica set of this epoch. */
+    public void beginEpoch(SimulatedNode node, long epoch, long restartEpoch) {
+        Incarnation self = node.broker().incarnation();
+        ReplicaSet set = new ReplicaSet(
+                List.of(new Replica(self.node(), queue.id(), 1)), self, epoch, List.of(self.node()),
+                1, 1, epoch, Long.MAX_VALUE, restartEpoch, null, null, false);
+        node.broker().catalog().apply(new Change.ReplicasChanged(queue.vhost(), name, set));
+    }
+
+    /** Replaces the leader as a hand-over does if that is planned, else as a failover. The successor waits for resumptions. */
+    public void replace(SimulatedNode node, boolean isPlanned, long epoch, long restartEpoch) {
+        long[] seen = {Long.MAX_VALUE};
+        run(node, () -> {
+            if (isPlanned) {
+                leader.logEverything(true);
+                seen[0] = leader.resign();
+            }
+            leader.abandon();
+        });
+        unsafe.clear();
+        withholdsSafety = false;
+        beginEpoch(node, epoch, restartEpoch);
+        run(node, () -> {
+            lead();
+            log.recover(queue.settings(), found -> leader.start(
+                    new Recovered(found.first(), found.last(), seen[0], found.dead(), found.ready()),
+                    queue.replicas().firstPosition()));
+        });
+    }
+
+    private void lead() {
+        MessageLog observed = (MessageLog) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {MessageLog.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("whenSafe")) {
+                        log.whenSafe(() -> becomesSafe((Runnable) arguments[0]));
+                        return null;
+                    } else if (!READING.contains(method.getName())) {
+                        writes.add(method.getName());
+                    }
+                    return method.invoke(log, arguments);
+                });
+        leader = registry.lead(queue, queue.id(), observed);
+    }
+
+    /** Sets whether nothing becomes safe, as while a follower stalls. On the queue's loop. */
+    public void withholdSafety(boolean on) {
+        withholdsSafety = on;
+        List<Runnable> withheld = List.copyOf(unsafe);
+        unsafe.clear();
+        withheld.forEach(this::becomesSafe);
+    }
+
+    private void becomesSafe(Runnable action) {
+        if (withholdsSafety) {
+            unsafe.add(action);
+        } else {
+            action.run();
+        }
+    }
+
+    @Override
+    public void durable(long position) {
+        becomesSafe(() -> leader.durable(position));
+    }
+
+    @Override
+    public void loaded(Loaded loaded) {
+        leader.loaded(loaded);
+    }
+}
