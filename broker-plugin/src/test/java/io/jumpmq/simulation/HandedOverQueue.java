@@ -1,27 +1,28 @@
 package io.jumpmq.simulation;
 
-import java.lang.reflect.Method;
-import java.lang.reflect.InvocationHandler;
 import static org.assertj.core.api.Assertions.assertThat;
-import io.jumpmq.broker.queue.Resumption;
-import io.jumpmq.broker.queue.Resumed;
-import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.Origin;
-import io.jumpmq.broker.queue.Subscription;
-import io.jumpmq.broker.queue.Fetched;
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.queue.Subscriber;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.runtime.QueueRegistry;
-import io.jumpmq.broker.runtime.MessageStore;
+
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.Fetched;
+import io.jumpmq.broker.queue.Origin;
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Resumption;
+import io.jumpmq.broker.queue.Subscriber;
+import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.broker.runtime.MessageStore;
+import io.jumpmq.broker.runtime.QueueRegistry;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.LinkedHashMap;
-import java.util.ArrayList;
 import java.util.TreeMap;
 
 /** A queue whose port outlives hand-overs. It is the origin of one client, and hands over only while the node is at rest. */
@@ -83,9 +84,14 @@ final class HandedOverQueue extends SuccessiveLeaders {
             }
             case "written" -> arguments[1] = numberOf(consumers.get(arguments[1]));
             case "unsubscribe" -> arguments[1] = numberOf(consumers.remove(arguments[1]));
-            case "settle" -> arguments[2] = arguments[2] instanceof Delivery one ? settle(one) : settle((List<Delivery>) arguments[2]);
+            case "settle" ->
+                arguments[2] =
+                        arguments[2] instanceof Delivery one ? settle(one) : settle((List<Delivery>) arguments[2]);
             case "close" -> {
-                arguments[1] = ((List<Long>) arguments[1]).stream().map(number -> numberOf(consumers.remove(number))).toList();
+                arguments[1] = ((List<Long>) arguments[1])
+                        .stream()
+                                .map(number -> numberOf(consumers.remove(number)))
+                                .toList();
                 arguments[2] = settle((List<Delivery>) arguments[2]);
             }
             case "get" -> {
@@ -115,7 +121,8 @@ final class HandedOverQueue extends SuccessiveLeaders {
     }
 
     private Delivery settle(Delivery delivery) {
-        return new Delivery(delivery.message(), delivery.position(), outstanding.remove(delivery.position()).attempt, 0, 0);
+        return new Delivery(
+                delivery.message(), delivery.position(), outstanding.remove(delivery.position()).attempt, 0, 0);
     }
 
     /** Hands over to a new leader, and resumes with it. Returns the number of claims, all of which must be granted. */
@@ -123,14 +130,19 @@ final class HandedOverQueue extends SuccessiveLeaders {
         List<Attached> attached = List.copyOf(consumers.values());
         List<Resumption.Consumer> resumed = attached.stream()
                 .map(consumer -> new Resumption.Consumer(
-                        consumer.terms, consumer.subscriber, leader().serves(consumer.number) ? 1 : -1, attached.indexOf(consumer), 0))
+                        consumer.terms,
+                        consumer.subscriber,
+                        leader().serves(consumer.number) ? 1 : -1,
+                        attached.indexOf(consumer),
+                        0))
                 .toList();
         List<Resumption.Claim> claims = new ArrayList<>();
-        outstanding.forEach((position, held) -> claims.add(
-                new Resumption.Claim(epoch - 1, position, held.consumer == null ? -1 : attached.indexOf(held.consumer))));
+        outstanding.forEach((position, held) -> claims.add(new Resumption.Claim(
+                epoch - 1, position, held.consumer == null ? -1 : attached.indexOf(held.consumer))));
         replace(node, true, epoch, 0);
         Origin origin = new Origin(1, node.broker().incarnation().node(), 0, 1);
-        Resumption resumption = new Resumption(origin, Resumption.NO_RESENDS, resumed, claims, Resumption.Replaced.NOTHING);
+        Resumption resumption =
+                new Resumption(origin, Resumption.NO_RESENDS, resumed, claims, Resumption.Replaced.NOTHING);
         from.run(() -> leader().resume(from, resumption, reply -> {
             Resumed answer = reply.orThrow(this);
             assertThat(answer.attempts()).as("the attempts of %s", claims).allMatch(attempt -> attempt > 0);
@@ -139,7 +151,8 @@ final class HandedOverQueue extends SuccessiveLeaders {
             }
             for (int i = 0; i < claims.size(); i++) {
                 int attempt = answer.attempts().get(i);
-                outstanding.compute(claims.get(i).position(), (position, held) -> new Outstanding(attempt, held.consumer));
+                outstanding.compute(
+                        claims.get(i).position(), (position, held) -> new Outstanding(attempt, held.consumer));
             }
         }));
         return claims.size();

@@ -226,7 +226,8 @@ final class NaiveQueue {
     /** The new leader knows that a message was requeued only from a later one that is claimed. With priorities, marks may be too many. */
     void handOver() {
         for (Message message : ready) {
-            message.requeued = unacknowledged.stream().anyMatch(held -> rank(held) == rank(message) && held.id > message.id);
+            message.requeued =
+                    unacknowledged.stream().anyMatch(held -> rank(held) == rank(message) && held.id > message.id);
             message.recovered |= rules.quorum() || rules.maxPriority() > 0;
         }
         cancelled.clear();

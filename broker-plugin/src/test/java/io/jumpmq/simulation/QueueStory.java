@@ -1,7 +1,5 @@
 package io.jumpmq.simulation;
 
-import io.jumpmq.broker.runtime.QueuePlacement;
-import io.jumpmq.broker.loop.Loop;
 import static io.jumpmq.simulation.QueueRules.DEAD_LETTER_EXCHANGE;
 import static io.jumpmq.simulation.QueueRules.UNLIMITED;
 import static io.jumpmq.simulation.QueueRules.oneOf;
@@ -10,7 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.simulation.NaiveQueue.Consumer;
 import io.jumpmq.simulation.NaiveQueue.DeadLetter;
 import io.jumpmq.simulation.NaiveQueue.Message;
@@ -409,8 +409,11 @@ final class QueueStory extends Story {
         node = new SimulatedNode(
                 simulation,
                 store,
-                new SimulatedNode.Shape(3, memoryBytes, maxBodyBytes == LARGE_BODY_BYTES ? 512 << 10 : 16 << 20,
-                loops -> handsOver ? port : QueuePlacement.HERE));
+                new SimulatedNode.Shape(
+                        3,
+                        memoryBytes,
+                        maxBodyBytes == LARGE_BODY_BYTES ? 512 << 10 : 16 << 20,
+                        loops -> handsOver ? port : QueuePlacement.HERE));
         clientLoop = node.loops().get(random.nextInt(node.loops().size()));
         client = new SimulatedClient(node, 1, clientLoop, this::received);
         account = ledger.openAccount();

@@ -1,25 +1,25 @@
 package io.jumpmq.simulation;
 
-import io.jumpmq.broker.queue.LogListener;
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.queue.ReplicaLog;
-import io.jumpmq.broker.queue.MessageLog;
-import io.jumpmq.broker.queue.QueueLeader;
-import io.jumpmq.broker.runtime.QueuePlacement;
-import io.jumpmq.broker.runtime.QueueRegistry;
-import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Replica;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.queue.MessageLog;
+import io.jumpmq.broker.queue.QueueLeader;
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.ReplicaLog;
+import io.jumpmq.broker.runtime.MessageStore;
+import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.broker.runtime.QueueRegistry;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.HashSet;
-import java.util.ArrayList;
 
 /** Runs one queue of a single node under one leader after another, all on the same log. It stands in for replication. */
 public class SuccessiveLeaders implements QueuePlacement, LogListener {
@@ -86,8 +86,18 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
     public void beginEpoch(SimulatedNode node, long epoch, long restartEpoch) {
         Incarnation self = node.broker().incarnation();
         ReplicaSet set = new ReplicaSet(
-                List.of(new Replica(self.node(), queue.id(), 1)), self, epoch, List.of(self.node()),
-                1, 1, epoch, Long.MAX_VALUE, restartEpoch, null, null, false);
+                List.of(new Replica(self.node(), queue.id(), 1)),
+                self,
+                epoch,
+                List.of(self.node()),
+                1,
+                1,
+                epoch,
+                Long.MAX_VALUE,
+                restartEpoch,
+                null,
+                null,
+                false);
         node.broker().catalog().apply(new Change.ReplicasChanged(queue.vhost(), name, set));
     }
 
@@ -106,9 +116,11 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
         beginEpoch(node, epoch, restartEpoch);
         run(node, () -> {
             lead();
-            log.recover(queue.settings(), found -> leader.start(
-                    new Recovered(found.first(), found.last(), seen[0], found.dead(), found.ready()),
-                    queue.replicas().firstPosition()));
+            log.recover(
+                    queue.settings(),
+                    found -> leader.start(
+                            new Recovered(found.first(), found.last(), seen[0], found.dead(), found.ready()),
+                            queue.replicas().firstPosition()));
         });
     }
 

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.LogListener.Loaded;
 import org.jspecify.annotations.Nullable;
@@ -53,14 +52,10 @@ public interface MessageLog {
      * Reads messages of all priorities in order, dead ones too, as they are at this call; at least one if there is any. Reports
      * unreadable messages and quarantines nothing. The receiver is called on the queue's loop.
      */
-    default void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
-        throw new UnsupportedOperationException("this log cannot be read");
-    }
+    void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver);
 
     /** Runs an action on the queue's loop once all earlier calls are safe. Never runs it after the leader was deposed. */
-    default void whenSafe(Runnable action) {
-        throw new UnsupportedOperationException("this log cannot tell what is safe");
-    }
+    void whenSafe(Runnable action);
 
     /** Whether publishers must slow down because followers are behind. Any thread. */
     default boolean isThrottled() {
@@ -68,7 +63,7 @@ public interface MessageLog {
     }
 
     /** Why a replica that confirms wait for can take no more; null if all can. Any thread. */
-    default @Nullable Congestion congestion() {
+    default @Nullable HomeCongestion congestion() {
         return null;
     }
 }

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Receiver;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -214,7 +213,7 @@ public final class WriteBehindLog implements MessageLog {
     }
 
     @Override
-    public @Nullable Congestion congestion() {
+    public @Nullable HomeCongestion congestion() {
         return log.congestion();
     }
 }

@@ -1,7 +1,6 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -258,8 +257,7 @@ final class LocalQueue implements QueueLeader {
 
     @Override
     public @Nullable HomeCongestion congestion() {
-        Congestion follower = log.congestion();
-        return follower == null || follower == Congestion.NONE ? null : new HomeCongestion(follower.reason());
+        return log.congestion();
     }
 
     // Messages out.

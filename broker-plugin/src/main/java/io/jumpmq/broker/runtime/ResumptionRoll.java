@@ -59,8 +59,7 @@ final class ResumptionRoll {
             finish(action);
         } else if (waiting.contains(action)) {
             loop.schedule(
-                    () -> check(action, 2 * intervalMillis, deadlineMillis),
-                    Math.min(intervalMillis, leftMillis));
+                    () -> check(action, 2 * intervalMillis, deadlineMillis), Math.min(intervalMillis, leftMillis));
         }
     }
 

@@ -1,16 +1,12 @@
 package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
+
+import io.jumpmq.broker.queue.LeaderUnderTest.Client;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-
-import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
-import static io.jumpmq.broker.queue.PublishOutcome.REFUSED;
-import static io.jumpmq.broker.queue.PublishOutcome.UNKNOWN;
-import static io.jumpmq.broker.queue.PublishOutcome.UNREACHABLE;
-import io.jumpmq.broker.queue.LeaderUnderTest.Client;
+import org.junit.jupiter.api.Test;
 
 /** Consumers resume with a new leader, and keep what they hold. */
 class ClaimsTest {

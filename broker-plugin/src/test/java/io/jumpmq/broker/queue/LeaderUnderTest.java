@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -12,14 +13,14 @@ import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.SimulatedStore;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
-import java.util.function.Consumer;
-import java.util.List;
-import java.util.Map;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /** A replicated queue on a simulated node, whose leader a test can replace, and the origins that use it. */
 final class LeaderUnderTest {
@@ -35,12 +36,21 @@ final class LeaderUnderTest {
         SimulatedStore store = new SimulatedStore(simulation, new SimulatedDisk(), new SimulatedDisk());
         leaders = new SuccessiveLeaders("q", store.messages());
         node = new SimulatedNode(simulation, store, new SimulatedNode.Shape(1, 1 << 30, 1 << 20, loops -> leaders));
-        var declared = node.broker().commands().administer(List.of(new Command.DeclareQueue(
-                SimulatedNode.VHOST, "q", true, false, false, FieldTable.of(arguments), node.broker().operator())));
+        var declared = node.broker()
+                .commands()
+                .administer(List.of(new Command.DeclareQueue(
+                        SimulatedNode.VHOST,
+                        "q",
+                        true,
+                        false,
+                        false,
+                        FieldTable.of(arguments),
+                        node.broker().operator())));
         node.settle();
         assertThat(declared).isCompleted();
         leaders.beginEpoch(node, epoch, 0);
-        run(() -> leader().continueFrom(node.vhost().requireQueue("q").replicas().firstPosition()));
+        run(() ->
+                leader().continueFrom(node.vhost().requireQueue("q").replicas().firstPosition()));
         here = new Client(new Origin(1, node.broker().incarnation().node(), 0, 1));
         here.resume();
     }
@@ -96,7 +106,10 @@ final class LeaderUnderTest {
     List<String> drain() {
         List<String> bodies = new ArrayList<>();
         while (true) {
-            Delivery next = this.<Fetched>ask(answer -> leader().get(loop(), true, answer)).get(0).orThrow("q").delivery();
+            Delivery next = this.<Fetched>ask(answer -> leader().get(loop(), true, answer))
+                    .get(0)
+                    .orThrow("q")
+                    .delivery();
             if (next == null) {
                 return bodies;
             }
@@ -146,8 +159,9 @@ final class LeaderUnderTest {
 
         void send(long number, boolean resent, Letter letter) {
             outcomes.remove(number);
-            Publication publication = new Publication(letter.message(), number, 1_000, 1, loop(), (settled, outcome) -> outcomes.put(number, outcome));
-            run(() -> leader().publish(loop(), new NumberedPublish(origin.id(), number, resent, true, publication)));
+            Publication publication = new Publication(
+                    letter.message(), number, 1_000, 1, loop(), (settled, outcome) -> outcomes.put(number, outcome));
+            run(() -> leader().publish(loop(), new NumberedPublish(origin.id(), number, resent, publication)));
         }
 
         void subscribe(int prefetch, boolean exclusive) {
@@ -168,18 +182,22 @@ final class LeaderUnderTest {
         /** Resumes its consumer, and claims what that holds. */
         void resume(Resumption.Replaced replaced) {
             long replaces = replaced.consumers().isEmpty() ? 0 : consumer;
-            List<Resumption.Consumer> consumers =
-                    terms == null ? List.of() : List.of(new Resumption.Consumer(terms, this, servedEpoch, subscribedMillis, replaces));
+            List<Resumption.Consumer> consumers = terms == null
+                    ? List.of()
+                    : List.of(new Resumption.Consumer(terms, this, servedEpoch, subscribedMillis, replaces));
             List<Delivery> claimed = List.copyOf(held.values());
-            List<Resumption.Claim> claims = claimed.stream().map(one -> new Resumption.Claim(claimEpoch, one.position(), 0)).toList();
+            List<Resumption.Claim> claims = claimed.stream()
+                    .map(one -> new Resumption.Claim(claimEpoch, one.position(), 0))
+                    .toList();
             answers.clear();
             heard.clear();
-            run(() -> leader().resume(loop(), new Resumption(origin, resendFrom, consumers, claims, replaced), reply -> {
-                answers.add(reply);
-                if (reply instanceof QueueReply.Answered<Resumed> answered) {
-                    adopt(answered.value(), claimed);
-                }
-            }));
+            run(() -> leader().resume(
+                            loop(), new Resumption(origin, resendFrom, consumers, claims, replaced), reply -> {
+                                answers.add(reply);
+                                if (reply instanceof QueueReply.Answered<Resumed> answered) {
+                                    adopt(answered.value(), claimed);
+                                }
+                            }));
         }
 
         private void adopt(Resumed resumed, List<Delivery> claimed) {
@@ -190,7 +208,14 @@ final class LeaderUnderTest {
             for (int i = 0; i < claimed.size(); i++) {
                 Delivery old = claimed.get(i);
                 if (resumed.attempts().get(i) > 0) {
-                    held.put(RecordingChannel.body(old), new Delivery(old.message(), old.position(), resumed.attempts().get(i), 0, 0));
+                    held.put(
+                            RecordingChannel.body(old),
+                            new Delivery(
+                                    old.message(),
+                                    old.position(),
+                                    resumed.attempts().get(i),
+                                    0,
+                                    0));
                 }
             }
         }

@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
@@ -90,6 +91,16 @@ class PagingTest {
         @Override
         public void deleteQueue() {
             kept.clear();
+        }
+
+        @Override
+        public void read(long from, int maxMessages, int maxBytes, Receiver<LogListener.Loaded> receiver) {
+            throw new AssertionError("no origin resumes");
+        }
+
+        @Override
+        public void whenSafe(Runnable action) {
+            throw new AssertionError("the queue has no replicas");
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -234,6 +235,16 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
     @Override
     public void deleteQueue() {
         events.add("delete all");
+    }
+
+    @Override
+    public void read(long from, int maxMessages, int maxBytes, Receiver<LogListener.Loaded> receiver) {
+        throw new AssertionError("no origin resumes");
+    }
+
+    @Override
+    public void whenSafe(Runnable action) {
+        throw new AssertionError("the queue has no replicas");
     }
 
     @Override

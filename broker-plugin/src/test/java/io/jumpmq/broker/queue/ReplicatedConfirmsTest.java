@@ -1,18 +1,14 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-
-import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
-import static io.jumpmq.broker.queue.PublishOutcome.REFUSED;
-import static io.jumpmq.broker.queue.PublishOutcome.UNKNOWN;
-import static io.jumpmq.broker.queue.PublishOutcome.UNREACHABLE;
-import io.jumpmq.broker.queue.LeaderUnderTest.Client;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** With replicas, a confirm means that the message is safe, or that a consumer has taken it for good. */
 class ReplicatedConfirmsTest {

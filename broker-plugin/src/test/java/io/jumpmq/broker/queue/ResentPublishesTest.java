@@ -1,18 +1,17 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
+import static io.jumpmq.broker.queue.PublishOutcome.REFUSED;
+import static io.jumpmq.broker.queue.PublishOutcome.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.LeaderUnderTest.Client;
+import java.io.IOException;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import java.io.IOException;
-import java.util.Map;
-
-import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
-import static io.jumpmq.broker.queue.PublishOutcome.REFUSED;
-import static io.jumpmq.broker.queue.PublishOutcome.UNKNOWN;
-import static io.jumpmq.broker.queue.PublishOutcome.UNREACHABLE;
-import io.jumpmq.broker.queue.LeaderUnderTest.Client;
 
 /** A leader takes each numbered publish at most once. */
 class ResentPublishesTest {

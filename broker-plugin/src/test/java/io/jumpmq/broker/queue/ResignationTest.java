@@ -1,20 +1,19 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
+import static io.jumpmq.broker.queue.PublishOutcome.UNKNOWN;
+import static io.jumpmq.broker.queue.PublishOutcome.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.node.NodeId;
-import org.junit.jupiter.api.Test;
+import io.jumpmq.broker.queue.LeaderUnderTest.Client;
 import java.io.IOException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-
-import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
-import static io.jumpmq.broker.queue.PublishOutcome.REFUSED;
-import static io.jumpmq.broker.queue.PublishOutcome.UNKNOWN;
-import static io.jumpmq.broker.queue.PublishOutcome.UNREACHABLE;
-import io.jumpmq.broker.queue.LeaderUnderTest.Client;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
 
 /** A leader that resigns or is abandoned. */
 class ResignationTest {
@@ -32,7 +31,8 @@ class ResignationTest {
         test.node.pageOut();
         test.node.advance(1_000);
 
-        assertThat(test.<Integer>ask(answer -> test.leader().purge(test.loop(), answer))).containsExactly(new QueueReply.NotLeader<>());
+        assertThat(test.<Integer>ask(answer -> test.leader().purge(test.loop(), answer)))
+                .containsExactly(new QueueReply.NotLeader<>());
         assertThat(test.here.heard).containsExactly("m1", "QUEUE_MOVED", "QUEUE_UNREACHABLE");
         assertThat(test.here.outcomes).containsEntry(3L, UNREACHABLE);
         assertThat(test.leaders.writes).isEmpty();

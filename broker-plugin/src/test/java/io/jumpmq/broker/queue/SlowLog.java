@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.loop.Receiver;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -47,6 +48,16 @@ class SlowLog implements MessageLog {
     @Override
     public void deleteQueue() {
         records.add("all deleted");
+    }
+
+    @Override
+    public void read(long from, int maxMessages, int maxBytes, Receiver<LogListener.Loaded> receiver) {
+        throw new AssertionError("no origin resumes");
+    }
+
+    @Override
+    public void whenSafe(Runnable action) {
+        throw new AssertionError("the queue has no replicas");
     }
 
     @Override

@@ -1,10 +1,11 @@
 package io.jumpmq.broker.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import io.jumpmq.broker.queue.Origin;
+
 import io.jumpmq.broker.node.NodeId;
-import org.junit.jupiter.api.Test;
+import io.jumpmq.broker.queue.Origin;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 
 class StampsTest {
     @Test
