@@ -1,6 +1,6 @@
 """A publisher and a consumer on every node of a cluster, which come back when their node does, and keep a ledger.
 
-Arguments: the nodes' ports. Each line of input, "progress" or "check", is answered by a line that begins with "ok" if all is well.
+Arguments: the queue type, then the nodes' ports. Each line of input, "progress" or "check", is answered by a line that begins with "ok" if all is well.
 """
 import sys
 import threading
@@ -8,7 +8,9 @@ import time
 
 import pika
 
-PORTS = [int(port) for port in sys.argv[1:]]
+QUEUE_TYPE = sys.argv[1]
+REPLICATED = QUEUE_TYPE == "quorum"
+PORTS = [int(port) for port in sys.argv[2:]]
 NODES = range(len(PORTS))
 KEYS = 30
 PATIENCE_SECONDS = 120
@@ -30,7 +32,7 @@ def declare(node):
     with connect(node) as connection:
         channel = connection.channel()
         channel.exchange_declare("pika", "x-consistent-hash", durable=True)
-        channel.queue_declare(f"pika{node}", durable=True)
+        channel.queue_declare(f"pika{node}", durable=True, arguments={"x-queue-type": QUEUE_TYPE})
         channel.queue_bind(f"pika{node}", "pika", "10", {"x-await": "all"})
 
 
@@ -42,6 +44,8 @@ def publish(node, channel):
         try:
             channel.basic_publish("pika", f"key-{number % KEYS}", f"{node} {number}", PERSISTENT)
         except pika.exceptions.NackError:
+            if REPLICATED:
+                wrong.append(f"nacked: {(node, number)}")
             continue  # Its queue's home is down.
         confirmed.add((node, number))
         last_confirmed[node] = number
@@ -58,14 +62,17 @@ def consume(node, channel):
             wrong.append(f"nobody has published {message}")
         if message in delivered and not method.redelivered:
             wrong.append(f"not marked as redelivered: {message}")
-        if number <= last.get(source, -1):
-            wrong.append(f"{message} after {last[source]}")
+        if not (REPLICATED and method.redelivered):  # A failover returns messages to a consumer that stays subscribed.
+            if number <= last.get(source, -1):
+                wrong.append(f"{message} after {last[source]}")
+            last[source] = number
         if queue_of_key.setdefault(method.routing_key, home) != home:
             wrong.append(f"{method.routing_key} has changed its queue")
-        last[source] = number
         delivered.add(message)
         deliveries[home] += 1
         channel.basic_ack(method.delivery_tag)
+    if REPLICATED:
+        wrong.append(f"the consumer of pika{home} was cancelled")
 
 
 def keep_at(work, node, goes_on):

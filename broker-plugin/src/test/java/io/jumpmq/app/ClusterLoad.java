@@ -42,6 +42,7 @@ final class ClusterLoad {
     private static final long ACKNOWLEDGE_MILLIS = 20;
 
     private final String exchange;
+    private final boolean areReplicated;
     private final Map<String, Publisher> publishers = new LinkedHashMap<>();
     private final List<Consumer> consumers = new ArrayList<>();
     private final List<String> wrong = Collections.synchronizedList(new ArrayList<>());
@@ -51,7 +52,13 @@ final class ClusterLoad {
 
     /** Begins. */
     ClusterLoad(List<NodeProcess> nodes, String exchange, List<String> queues) {
+        this(nodes, exchange, queues, false);
+    }
+
+    /** @param areReplicated whether the queues fail over: then a nack or a cancel is wrong, and marked messages may come again at any time */
+    ClusterLoad(List<NodeProcess> nodes, String exchange, List<String> queues, boolean areReplicated) {
         this.exchange = exchange;
+        this.areReplicated = areReplicated;
         for (NodeProcess node : nodes) {
             publishers.put(node.name, new Publisher(node));
         }
@@ -75,6 +82,12 @@ final class ClusterLoad {
                             .anyMatch(entry -> consumer.newest(entry.getKey()) >= entry.getValue()));
         }
         assertThat(wrong).isEmpty();
+    }
+
+    private void refused(String how) {
+        if (areReplicated) {
+            wrong.add(how);
+        }
     }
 
     private Publisher publisher(String name) {
@@ -154,7 +167,10 @@ final class ClusterLoad {
                         }
                         settled.clear();
                     },
-                    (tag, multiple) -> settled(open, tag, multiple).clear());
+                    (tag, multiple) -> {
+                        refused("a nack on " + name);
+                        settled(open, tag, multiple).clear();
+                    });
             while (publishes
                     && channel
                             .isOpen()) { // Whoever waits for confirms does not notice otherwise that its node is gone.
@@ -283,6 +299,7 @@ final class ClusterLoad {
         }
 
         private synchronized void cancel() {
+            refused("a cancel of the consumer of " + consumer.queue);
             isCancelled = true;
         }
 
@@ -296,7 +313,8 @@ final class ClusterLoad {
             int number = Integer.parseInt(text.substring(name.length() + 1, text.indexOf(';')));
             Publisher publisher = publisher(name);
             publisher.delivered(number, consumer.queue, delivery.getEnvelope().isRedeliver());
-            Integer before = last.put(name, number);
+            boolean isOrdered = !(areReplicated && delivery.getEnvelope().isRedeliver());
+            Integer before = isOrdered ? last.put(name, number) : null;
             if (before != null && before >= number) {
                 wrong.add(name + ":" + number + " after " + before + " from " + consumer.queue);
             }

@@ -55,7 +55,7 @@ class KilledHomesIT {
         }
         load = new ClusterLoad(cluster.all(), "orders", queues);
         if (Installed.has("pika (python3-pika)", Installed.python(), "-c", "import pika")) {
-            pika = new PikaLoad(cluster.all());
+            pika = new PikaLoad(cluster.all(), "classic");
         }
     }
 

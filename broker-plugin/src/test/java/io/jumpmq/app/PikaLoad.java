@@ -13,12 +13,13 @@ import java.util.List;
 final class PikaLoad implements AutoCloseable {
     private final Process process;
 
-    /** Begins. */
-    PikaLoad(List<NodeProcess> nodes) throws IOException {
+    /** Begins, with queues of this {@code x-queue-type}. */
+    PikaLoad(List<NodeProcess> nodes, String queueType) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Installed.python(),
                 Path.of("src", "test", "resources", "clients", "cluster_ledger.py")
-                        .toString()));
+                        .toString(),
+                queueType));
         nodes.forEach(node -> command.add(Integer.toString(node.amqpPort())));
         process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)

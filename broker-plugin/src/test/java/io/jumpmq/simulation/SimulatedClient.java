@@ -65,6 +65,11 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
 
     /** Begins to connect as guest, on a loop of the node. */
     public SimulatedClient(SimulatedNode node, long id, Loop loop, Listener listener) {
+        this(node, id, loop, listener, FieldTable.EMPTY);
+    }
+
+    /** The same, with these client properties. */
+    public SimulatedClient(SimulatedNode node, long id, Loop loop, Listener listener, FieldTable clientProperties) {
         this.node = node;
         this.loop = loop;
         this.listener = listener;
@@ -83,7 +88,7 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
         this.machine = new ProtocolNegotiation(List.of(new Amqp091()), context, chosen -> machine = chosen);
         node.add(this);
         FrameWriter.protocolHeader(unread);
-        send(0, new Method.ConnectionStartOk(FieldTable.EMPTY, "PLAIN", "\0guest\0guest".getBytes(UTF_8), "en_US"));
+        send(0, new Method.ConnectionStartOk(clientProperties, "PLAIN", "\0guest\0guest".getBytes(UTF_8), "en_US"));
         send(0, new Method.ConnectionTuneOk(2047, FRAME_MAX, 0));
         send(0, new Method.ConnectionOpen(SimulatedNode.VHOST));
     }

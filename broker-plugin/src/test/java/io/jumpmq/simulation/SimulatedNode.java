@@ -31,6 +31,8 @@ public final class SimulatedNode {
 
     public static final String VHOST = "/";
 
+    private static final int PACED_STEPS = 8;
+
     private static final List<ServiceLoader.Provider<ExchangeType>> TYPES =
             ServiceLoader.load(ExchangeType.class).stream().toList();
 
@@ -60,6 +62,8 @@ public final class SimulatedNode {
     private final Authenticator authenticator;
     private boolean restless;
     private long diskStallsUntilMillis;
+    private boolean isDiskPaced;
+    private int pacedSteps;
 
     /** Starts on what its storage has. */
     public SimulatedNode(Simulation simulation, NodeStorage storage, Shape shape) throws IOException {
@@ -94,11 +98,19 @@ public final class SimulatedNode {
         });
         storage.begin(catalog);
         for (Simulation.Work work : storage.workers()) {
-            workers.add(simulation.actor(() -> !isBroken() && nowMillis() >= diskStallsUntilMillis && work.step()));
+            workers.add(simulation.actor(() -> step(work)));
         }
         if (storage.isAlone() && !storage.recovered().isEmpty()) {
             releaseEarlierIncarnations();
         }
+    }
+
+    private boolean step(Simulation.Work work) {
+        boolean hasWorked = !isBroken() && !isDiskStalled() && work.step();
+        if (hasWorked && isDiskPaced && ++pacedSteps % PACED_STEPS == 0) {
+            stallDisk(1);
+        }
+        return hasWorked;
     }
 
     private Loop loop(int index) {
@@ -174,6 +186,11 @@ public final class SimulatedNode {
     /** The storage's threads do nothing for this long from now on; 0 ends a stall. */
     public void stallDisk(long millis) {
         diskStallsUntilMillis = nowMillis() + millis;
+    }
+
+    /** While on, the storage's threads pause after a few steps, as they do between attempts to write to a full disk. */
+    public void paceDisk(boolean on) {
+        isDiskPaced = on;
     }
 
     public boolean isDiskStalled() {

@@ -1,0 +1,196 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.simulation.EventCounts;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** What the catalogs and the clients of a simulated cluster have seen of one queue. Checks that each epoch has one leader. */
+final class QueueHistory {
+    final String name;
+    final boolean isQuorum;
+    final boolean refusesPublishes;
+
+    /** The queue that takes its dead letters at least once; null: it has none. */
+    final QueueHistory deadLetters;
+
+    /** Confirmed messages that the queue must still hold, or have dead-lettered. */
+    final Set<String> owed = new LinkedHashSet<>();
+
+    private final EventCounts counts;
+    private final Consumer<String> trace;
+    private final Set<String> published = new HashSet<>();
+    private final Set<String> transients = new HashSet<>();
+    private final Set<String> released = new HashSet<>();
+    private final TreeMap<Long, ReplicaSet> versions = new TreeMap<>();
+    private final Map<Long, ReplicaSet> epochs = new HashMap<>();
+    private Replica home;
+    private int purges;
+    private boolean isForced;
+
+    QueueHistory(
+            String name,
+            Map<String, Object> arguments,
+            QueueHistory deadLetters,
+            EventCounts counts,
+            Consumer<String> trace) {
+        this.name = name;
+        this.isQuorum = "quorum".equals(arguments.get("x-queue-type"));
+        this.refusesPublishes = arguments.containsKey("x-max-length");
+        this.deadLetters = deadLetters;
+        this.counts = counts;
+        this.trace = trace;
+    }
+
+    // The catalog.
+
+    /** A node has applied a log entry and now has this record. */
+    void observe(QueueRecord queue) {
+        ReplicaSet set = queue.replicas();
+        if (set == null) {
+            home = new Replica(queue.site().node().node(), queue.site().id(), 0);
+            return;
+        }
+        ReplicaSet same = versions.putIfAbsent(set.version(), set);
+        if (same != null) {
+            require(same.equals(set), "two replica sets with one version", same, set);
+            return;
+        }
+        trace.accept(name + ": " + describe(set));
+        ReplicaSet sameEpoch = epochs.computeIfAbsent(set.epoch(), epoch -> set);
+        require(sameEpoch.leader().equals(set.leader()), "two leaders in one epoch", sameEpoch, set);
+        Map.Entry<Long, ReplicaSet> before = versions.lowerEntry(set.version());
+        if (before != null) {
+            changed(before.getValue(), set);
+        }
+    }
+
+    private void changed(ReplicaSet before, ReplicaSet set) {
+        NodeId leader = set.leader().node();
+        if (set.epoch() != before.epoch()) {
+            require(set.epoch() > before.epoch(), "the epoch fell", before, set);
+            require(isForced || before.inSync().contains(leader), "the new leader was not in sync", before, set);
+            if (!leader.equals(before.leader().node())) {
+                counts.add(!isQuorum ? "moves" : leader.equals(before.successor()) ? "hand-overs" : "failovers");
+            }
+        }
+        counts.add("removals from sync", set.inSync().containsAll(before.inSync()) ? 0 : 1);
+        counts.add("returns to sync", before.inSync().containsAll(set.inSync()) ? 0 : 1);
+        counts.add("new replicas", set.replicas().size() > before.replicas().size() ? 1 : 0);
+    }
+
+    private void require(boolean condition, String violation, ReplicaSet one, ReplicaSet other) {
+        if (!condition) {
+            throw new AssertionError(name + ": " + violation + ": " + describe(one) + ", then " + describe(other));
+        }
+    }
+
+    /** An operator will choose a leader that is not in sync. */
+    void expectForcedLeader() {
+        isForced = true;
+    }
+
+    /** The newest replica set that any node has applied; null for a classic queue that has never moved. */
+    ReplicaSet set() {
+        return versions.isEmpty() ? null : versions.lastEntry().getValue();
+    }
+
+    long version() {
+        return versions.isEmpty() ? -1 : versions.lastKey();
+    }
+
+    List<Replica> replicas() {
+        return set() == null ? List.of(home) : set().replicas();
+    }
+
+    List<Replica> inSync() {
+        return replicas().stream().filter(replica -> isInSync(replica.node())).toList();
+    }
+
+    boolean isInSync(NodeId node) {
+        return set() == null ? home.node().equals(node) : set().inSync().contains(node);
+    }
+
+    boolean hasReplicaOn(NodeId node) {
+        return replicas().stream().anyMatch(replica -> replica.node().equals(node));
+    }
+
+    NodeId leader() {
+        return set() == null ? home.node() : set().leader().node();
+    }
+
+    // The clients.
+
+    void published(String message, boolean persistent) {
+        published.add(message);
+        if (!persistent && !isQuorum) {
+            transients.add(message);
+        }
+        if (purges > 0) {
+            release(message);
+        }
+    }
+
+    boolean isTransient(String message) {
+        return transients.contains(message);
+    }
+
+    void confirmed(String message) {
+        if (!released.contains(message)) {
+            owed.add(message);
+        }
+    }
+
+    /** The message may leave for good from now on. */
+    void release(String message) {
+        released.add(message);
+        owed.remove(message);
+    }
+
+    /** A node has lost its memory. */
+    void crashed(NodeId node) {
+        if (isInSync(node)) {
+            transients.forEach(this::release);
+        }
+    }
+
+    /** Until its answer comes, a purge may remove any message. */
+    void purgeBegan() {
+        purges++;
+        published.forEach(this::release);
+    }
+
+    void purgeEnded() {
+        purges--;
+    }
+
+    @Override
+    public String toString() {
+        return name + ": " + (set() == null ? "on " + home : describe(set()));
+    }
+
+    private static String describe(ReplicaSet set) {
+        StringBuilder text = new StringBuilder("v" + set.version() + " epoch " + set.epoch());
+        text.append(", leader ")
+                .append(ReplicatedCluster.nameOf(set.leader().node()))
+                .append(", replicas");
+        for (Replica replica : set.replicas()) {
+            NodeId node = replica.node();
+            text.append(' ').append(ReplicatedCluster.nameOf(node));
+            text.append(replica.generation() > 1 ? "/" + replica.generation() : "");
+            text.append(set.inSync().contains(node) ? "" : "(out)");
+            text.append(node.equals(set.successor()) ? "(successor)" : "");
+            text.append(node.equals(set.leaving()) ? "(leaving)" : "");
+        }
+        return text + ", minimum " + set.minimum() + " of " + set.size();
+    }
+}

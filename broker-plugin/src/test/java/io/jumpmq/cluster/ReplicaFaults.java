@@ -1,0 +1,265 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.simulation.EventCounts;
+import io.jumpmq.store.format.DamagedException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The faults of a {@link ReplicatedCluster}. It remembers when they happened, because some promises hold only in calm times: a single
+ * node's crash is calm for a quorum queue, and any other fault is not.
+ */
+final class ReplicaFaults {
+    /** How long links, elections and backoff may need after a fault has ended. */
+    private static final long AFTERMATH_MILLIS = 8_000;
+
+    /** Clients wait this long for a quorum queue's leader. */
+    private static final long FAILOVER_TIMEOUT_MILLIS = 30_000;
+
+    private static final long NEVER = Long.MIN_VALUE / 2;
+
+    private record Cut(ClusteredNode from, ClusteredNode to) {}
+
+    /** The messages whose records were damaged, by node. */
+    final Map<NodeId, Set<String>> damaged = new HashMap<>();
+
+    private final ReplicatedCluster cluster;
+    private final EventCounts counts;
+    private final Set<Cut> cuts = new LinkedHashSet<>();
+    private final Set<ClusteredNode> badDisks = new HashSet<>();
+    private final List<NodeId> wiped = new ArrayList<>();
+    private long firstFaultMillis = NEVER;
+    private long lastCrashMillis = NEVER;
+    private long lastTroubleMillis = NEVER;
+
+    ReplicaFaults(ReplicatedCluster cluster, EventCounts counts) {
+        this.cluster = cluster;
+        this.counts = counts;
+    }
+
+    private void happen(String event, String step) {
+        counts.add(event);
+        cluster.trace(step);
+        if (firstFaultMillis == NEVER) {
+            firstFaultMillis = cluster.nowMillis();
+        }
+    }
+
+    private void trouble(String event, String step) {
+        happen(event, step);
+        lastTroubleMillis = cluster.nowMillis();
+    }
+
+    /** Notes the faults that still last. */
+    void note() {
+        boolean lasts = !cuts.isEmpty() || !badDisks.isEmpty();
+        int down = wiped.size();
+        for (ClusteredNode node : cluster.nodes()) {
+            lasts |= node.isPaused();
+            down += node.hasBegun() ? 0 : 1;
+        }
+        if (firstFaultMillis != NEVER) {
+            lastCrashMillis = down > 0 ? cluster.nowMillis() : lastCrashMillis;
+            lastTroubleMillis = lasts || down > 1 ? cluster.nowMillis() : lastTroubleMillis;
+        }
+    }
+
+    boolean wasCalmSince(QueueHistory queue, long millis) {
+        long last = queue.isQuorum ? lastTroubleMillis : Math.max(lastTroubleMillis, lastCrashMillis);
+        return last + AFTERMATH_MILLIS < millis;
+    }
+
+    /** Whether the queue may have been down for as long as its clients wait. */
+    boolean excuseRefusal(QueueHistory queue) {
+        long waited = queue.isQuorum ? FAILOVER_TIMEOUT_MILLIS : 0;
+        return firstFaultMillis != NEVER
+                && cluster.nowMillis() - firstFaultMillis >= waited
+                && !wasCalmSince(queue, cluster.nowMillis());
+    }
+
+    // Processes.
+
+    /** A kill or a power loss. */
+    void crash(ClusteredNode node) {
+        if (cluster.nowMillis() - lastCrashMillis < AFTERMATH_MILLIS / 2) {
+            lastTroubleMillis = cluster.nowMillis();
+        }
+        happen("crashes", "crash " + node.name());
+        lastCrashMillis = cluster.nowMillis();
+        cluster.disconnect(node);
+        cluster.queues().forEach(queue -> queue.crashed(node.id()));
+        badDisks.remove(node);
+        node.crash();
+    }
+
+    /** Starts a node, after a repair if its store refuses to open. */
+    void start(ClusteredNode node) throws IOException {
+        cluster.trace("start " + node.name());
+        try {
+            cluster.brokers.start(node);
+        } catch (DamagedException e) {
+            if (!damaged.containsKey(node.id())) {
+                throw e;
+            }
+            repair(node);
+            cluster.brokers.start(node);
+        }
+    }
+
+    void pause(ClusteredNode node) {
+        trouble("pauses", "pause " + node.name());
+        node.pause(true);
+    }
+
+    void resume(ClusteredNode node) {
+        cluster.trace("resume " + node.name());
+        node.pause(false);
+    }
+
+    // The network.
+
+    void cut(ClusteredNode from, ClusteredNode to) {
+        if (from != to && cuts.add(new Cut(from, to))) {
+            trouble("cuts", "cut " + from.name() + " -> " + to.name());
+            cluster.brokers.network().cut(from.place(), to.place());
+        }
+    }
+
+    void isolate(ClusteredNode node) {
+        for (ClusteredNode other : cluster.nodes()) {
+            cut(node, other);
+            cut(other, node);
+        }
+    }
+
+    void healNetwork() {
+        if (!cuts.isEmpty()) {
+            cluster.trace("heal the network");
+            cuts.forEach(cut -> cluster.brokers.network().heal(cut.from.place(), cut.to.place()));
+            cuts.clear();
+        }
+    }
+
+    void breakLanes(ClusteredNode one, ClusteredNode other) {
+        trouble("broken lanes", "break the lanes between " + one.name() + " and " + other.name());
+        cluster.brokers.links().reset(one.place(), other.place());
+    }
+
+    // Disks.
+
+    /** The node's store writes nothing until {@link #healDisk}. */
+    void stallDisk(ClusteredNode node) {
+        trouble("stalled disks", "stall the disk of " + node.name());
+        badDisks.add(node);
+        node.broker().stallDisk(Integer.MAX_VALUE);
+    }
+
+    void fillDisk(ClusteredNode node) {
+        trouble("full disks", "fill the disk of " + node.name());
+        badDisks.add(node);
+        node.broker().paceDisk(true);
+        node.disks().fillMessageDisk(true);
+    }
+
+    void healDisk(ClusteredNode node) {
+        if (badDisks.remove(node)) {
+            cluster.trace("heal the disk of " + node.name());
+            node.broker().stallDisk(0);
+            node.broker().paceDisk(false);
+            node.disks().fillMessageDisk(false);
+        }
+    }
+
+    /**
+     * Flips a bit in a message's record. Does nothing if no later flush vouches for that record: after a power loss the store could not
+     * tell the damage from a torn write.
+     *
+     * @return whether it did
+     */
+    boolean damage(ClusteredNode node, String message) {
+        String text = message + QueueClient.END_OF_NAME;
+        int others = countFlushedExcept(node, message);
+        if (!node.disks().damage(text)) {
+            return false;
+        }
+        if (countFlushedExcept(node, message) != others) {
+            node.disks().damage((char) (text.charAt(0) ^ 1) + text.substring(1));
+            return false;
+        }
+        trouble("damaged records", "damage " + message + " on " + node.name());
+        damaged.computeIfAbsent(node.id(), unused -> new HashSet<>()).add(message);
+        return true;
+    }
+
+    private int countFlushedExcept(ClusteredNode node, String message) {
+        int count = 0;
+        for (QueueHistory queue : cluster.queues()) {
+            Set<String> flushed = cluster.flushed(queue, node);
+            count += flushed.size() - (flushed.contains(message) ? 1 : 0);
+        }
+        return count;
+    }
+
+    /** Runs {@code store repair} on a node that is down. */
+    void repair(ClusteredNode node) throws IOException {
+        if (node.disks().repair()) {
+            trouble("repairs", "repair " + node.name());
+        }
+    }
+
+    /** The node and its disk are gone for good, and so are its classic queues. */
+    void wipe(ClusteredNode node) {
+        if (node.isUp()) {
+            crash(node);
+        }
+        happen("wiped disks", "wipe " + node.name());
+        for (QueueHistory queue : cluster.queues()) {
+            if (!queue.isQuorum && queue.inSync().stream().map(Replica::node).anyMatch(node.id()::equals)) {
+                cluster.giveUp(queue);
+            }
+        }
+        wiped.add(node.id());
+        cluster.brokers.lose(node);
+    }
+
+    /** Has a node ask the cluster to forget the wiped nodes; an answer may be lost or negative. */
+    void forgetWiped(ClusteredNode asked) {
+        for (NodeId gone : List.copyOf(wiped)) {
+            cluster.trace(asked.name() + " forgets " + ReplicatedCluster.nameOf(gone));
+            CompletableFuture<Void> answer = asked.cluster().forget(gone);
+            asked.owes(answer);
+        }
+    }
+
+    /** Ends all faults, and has the cluster forget the wiped nodes. */
+    void healAll() throws IOException {
+        healNetwork();
+        for (ClusteredNode node : cluster.nodes()) {
+            healDisk(node);
+            if (node.isPaused()) {
+                resume(node);
+            } else if (!node.isUp()) {
+                start(node);
+            }
+        }
+        for (int attempts = 0; !wiped.isEmpty(); attempts++) {
+            if (attempts > 30) {
+                throw new AssertionError("the cluster does not forget " + wiped);
+            }
+            ClusteredNode first = cluster.nodes().get(0);
+            cluster.await(first.name() + " has started", first::hasBegun);
+            forgetWiped(first);
+            cluster.run(1_000);
+            wiped.removeIf(gone -> first.broker().broker().catalog().cluster().member(gone) == null);
+        }
+    }
+}
