@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 /** {@code jumpmq store}: looks at a data directory that no server uses. */
 @Command(
         name = "store",
-        description = "Checks, repairs or dumps the data directory of a stopped node.",
+        description = "Checks, repairs, migrates or dumps the data directory of a stopped node.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
 final class StoreCommands {
@@ -162,6 +162,26 @@ final class StoreCommands {
             told.subList(report.findings().size(), told.size()).forEach(more -> console.print(more.what() + "\n"));
             console.print("Repair complete: the unreadable data was discarded. The original files are kept with the"
                     + " suffix .damaged.\n");
+            return JumpMqCommand.OK;
+        });
+    }
+
+    @Command(
+            name = "migrate",
+            description = "Converts the directory to this release's format. The first start does the same.",
+            mixinStandardHelpOptions = true)
+    int migrate(
+            @Parameters(paramLabel = "DIRECTORY", description = "The data directory.") Path directory,
+            @Option(names = "--dry-run", description = "Only lists what the upgrade will change.") boolean dryRun) {
+        return with(directory, store -> {
+            List<String> changes = store.migrate(dryRun);
+            changes.forEach(change -> console.print(change + "\n"));
+            if (changes.isEmpty()) {
+                console.print("The directory has the current format; nothing was changed.\n");
+            } else {
+                console.print(
+                        dryRun ? "Nothing was changed. Run without --dry-run to migrate.\n" : "Migration complete.\n");
+            }
             return JumpMqCommand.OK;
         });
     }

@@ -46,11 +46,12 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
         }
     }
 
-    /** Queues whose deletion was recorded. A queue that the catalog has not declared yet is not one of them. */
+    /** Queues, and replicas of this node, whose deletion was recorded. A queue that the catalog has not declared yet is not one of them. */
     Set<Long> deletedQueues(List<Change> current) {
         Set<Long> deleted =
                 new HashSet<>(catalog.isAdopted() ? messages.log().index().queues() : catalog.queues());
-        deleted.removeAll(QueueSite.ids(current));
+        Incarnation self = catalog.incarnation();
+        deleted.removeAll(QueueSite.ids(current, self == null ? null : self.node()));
         return deleted;
     }
 

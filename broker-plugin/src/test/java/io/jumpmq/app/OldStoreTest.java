@@ -41,6 +41,7 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -165,6 +166,45 @@ class OldStoreTest {
                 assertHolds(fixture, List.of(broker), start == 1);
             }
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"755b374-killed, 1", "0e52d9b-stopped, 2"})
+    void migratingOfflineKeepsEverythingAndADryRunChangesNothing(String fixture, int format, @TempDir Path directory)
+            throws Exception {
+        unpack(fixture + ".zip", directory);
+        migrate(directory, format);
+        try (JumpMq broker = JumpMq.builder()
+                .host("127.0.0.1")
+                .port(0)
+                .management(0)
+                .dataDirectory(directory)
+                .start()) {
+            assertHolds(fixture, List.of(broker), true);
+        }
+    }
+
+    @Test
+    void migratingAMemberNamesTheQuorumQueuesThatWillGrow(@TempDir Path folder) throws Exception {
+        unpack("0e52d9b-cluster-killed.zip", folder);
+        StringBuilder said = new StringBuilder();
+        for (String node : List.of("n1", "n2", "n3")) {
+            said.append(migrate(folder.resolve(node), 2));
+        }
+        assertThat(said).containsOnlyOnce("Quorum queue 'quorum'");
+    }
+
+    /** Returns what the dry run printed. */
+    private static String migrate(Path directory, int format) throws IOException {
+        String name = directory.toString();
+        String before = CommandLineRun.of("store", "dump", name).out();
+        String plan = CommandLineRun.of("store", "migrate", "--dry-run", name).out();
+        assertThat(plan).contains("Store format " + format + " becomes 3", "Nothing was changed");
+        assertThat(CommandLineRun.of("store", "dump", name).out()).isEqualTo(before);
+        assertThat(CommandLineRun.of("store", "migrate", name).out()).contains("Migration complete");
+        assertThat(CommandLineRun.of("store", "migrate", name).out()).contains("has the current format");
+        assertPassesStoreCheck(directory);
+        return plan;
     }
 
     /** The nodes come back on other ports than the recorded ones, which might be in use. */

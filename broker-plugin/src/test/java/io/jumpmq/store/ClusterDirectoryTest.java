@@ -1,17 +1,28 @@
 package io.jumpmq.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.QueueSite;
+import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.cluster.EngineCodec;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.store.catalog.CatalogRecovery;
 import io.jumpmq.store.catalog.IncarnationFile;
+import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.DamagedException;
 import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.messages.MessageSegments;
+import io.jumpmq.store.messages.MessageSegmentsTest;
 import io.jumpmq.store.raft.DiskRaftStore;
 import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.store.repair.StoreInspection.Finding;
@@ -135,5 +146,101 @@ class ClusterDirectoryTest {
                 .contains(queue("here", 1, Incarnation.UNKNOWN), queue("there", 2, OTHER));
         assertThat(store.openRaftStore(new EngineCodec()).restored()).isEmpty();
         store.abandon();
+    }
+
+    private static Change replicas(String name, Replica... replicas) {
+        List<NodeId> inSync = List.of(OTHER.node());
+        return new Change.ReplicasChanged(
+                "/", name, new ReplicaSet(List.of(replicas), OTHER, 1, inSync, 1, 2, 1, 0, 0, null, null, false));
+    }
+
+    /** A member that follows queue "there" under the id 7, with a message of each of these ids. */
+    private StoreDisks follower(long... ids) throws IOException {
+        StoreDisks disks = member();
+        DiskStore store = open(disks);
+        List<Change> catalog = new ArrayList<>(store.recoveredChanges());
+        catalog.add(replicas(
+                "there",
+                new Replica(OTHER.node(), 2, 1),
+                new Replica(store.incarnation().node(), 7, 1)));
+        store.start(catalog);
+        store.close(Map.of());
+        MessageSegments log = MessageSegments.open(
+                disks.messages(), MessageSegmentsTest.supply((SimulatedDisk) disks.messages()), 1 << 16);
+        for (int i = 0; i < ids.length; i++) {
+            byte[] body = ("<" + i + ">").getBytes(UTF_8);
+            Message message = new Message("", new byte[0], BasicFormat.INSTANCE.header(new byte[2]), body);
+            log.append(ids[i], new Stored(i, message, Long.MAX_VALUE, 0, null));
+        }
+        log.stop(Map.of());
+        return disks;
+    }
+
+    private static List<Finding> repair(StoreDisks disks) throws IOException {
+        try (StoreInspection store = StoreInspection.open(() -> {}, disks)) {
+            return store.repair();
+        }
+    }
+
+    private static Map<Long, Long> live(StoreDisks disks) throws IOException {
+        try (StoreInspection store = StoreInspection.open(() -> {}, disks)) {
+            return store.check().live();
+        }
+    }
+
+    private void restart(StoreDisks disks, Change... more) throws IOException {
+        DiskStore store = open(disks);
+        List<Change> catalog = new ArrayList<>(store.recoveredChanges());
+        catalog.addAll(List.of(more));
+        store.start(catalog);
+        store.close(Map.of());
+    }
+
+    @Test
+    void aReplicaIsKeptUntilItIsDroppedEvenIfOthersShareItsId() throws IOException {
+        StoreDisks disks = follower(7, 1);
+        restart(disks);
+        assertThat(live(disks)).containsOnlyKeys(1L, 7L);
+        restart(disks, replicas("here", new Replica(OTHER.node(), 1, 1)));
+        assertThat(live(disks)).containsOnlyKeys(7L);
+    }
+
+    @Test
+    void aMemberWithRepairedMessagesStaysAMemberAndIsMarkedUntilItHasReportedTheLoss() throws IOException {
+        StoreDisks disks = follower(7, 7, 5); // Queue 5 was deleted long ago.
+        DiskStore store = open(follower());
+        assertThat(store.messages().mayHaveLostData()).isFalse();
+        store.abandon();
+        NodeId node = IncarnationFile.read(disks.catalog()).node();
+        List<Change> catalog =
+                CatalogRecovery.read(disks.catalog(), DamageHandler.REFUSED).plain();
+        ((SimulatedDisk) disks.messages()).damage("<0>".getBytes(UTF_8));
+        assertThat(repair(disks)).anyMatch(finding -> finding.what().contains("queue 'there'"));
+        assertThat(check(disks)).isEmpty();
+        restart(disks);
+        assertThat(live(disks)).isEqualTo(Map.of(7L, 1L));
+
+        DiskStore marked = open(disks);
+        assertThat(marked.incarnation().node()).isEqualTo(node);
+        assertThat(marked.recoveredChanges()).isEqualTo(catalog);
+        assertThat(marked.messages().mayHaveLostData()).isTrue();
+        marked.start(catalog);
+        marked.messages().clearLostData();
+        await().until(() -> !marked.messages().mayHaveLostData());
+        marked.close(Map.of());
+        store = open(disks);
+        assertThat(store.messages().mayHaveLostData()).isFalse();
+        store.abandon();
+    }
+
+    @Test
+    void aFollowerThatLeavesItsClusterKeepsItsReplicaAsAQueue() throws IOException {
+        StoreDisks disks = follower(7);
+        disks.consensus().delete(Segment.name(1));
+        assertThat(repair(disks)).anyMatch(finding -> finding.what().contains("cluster join"));
+        restart(disks);
+        assertThat(live(disks)).containsOnlyKeys(7L);
+        assertThat(CatalogRecovery.read(disks.catalog(), DamageHandler.REFUSED).plain())
+                .contains(new Change.QueuePlaced("/", "there", new QueueSite(Incarnation.UNKNOWN, 7), null));
     }
 }

@@ -161,6 +161,11 @@ public final class SimulatedStore implements NodeStorage {
         }
     }
 
+    /** Advances the store's own clock. */
+    void pass(Duration time) {
+        nanos += time.toNanos();
+    }
+
     /** While on, the flushing thread does nothing. */
     public void holdFlushes(boolean on) {
         flushesWait = on;

@@ -97,7 +97,7 @@ public final class CatalogJournal {
         return Math.max(0, Segment.number(name, SNAPSHOT));
     }
 
-    static String snapshotName(long generation) {
+    public static String snapshotName(long generation) {
         return String.format("%016d%s", generation, SNAPSHOT);
     }
 

@@ -239,7 +239,7 @@ public final class CatalogRecovery {
     private void found(Recorded one) {
         if (one.change() instanceof Change.QueueDeclared declared) {
             queues.add(declared.id());
-        } else if (one.change() instanceof Change.QueuePlaced placed) {
+        } else if (one.change() instanceof Change.Placement placed) {
             queues.addAll(placed.sites());
         } else if (one.change() instanceof Change.NodeStarted start) {
             started.put(start.node().node(), start.node());

@@ -255,12 +255,7 @@ public final class SegmentRecovery {
      * gets its first files.
      */
     void settle() throws IOException {
-        if (isNew || isAdopted) {
-            Watermark.NOTHING.create(disk);
-            Manifest adopted =
-                    isNew ? Manifest.EMPTY : new Manifest(found.get(0).number, found.get(found.size() - 1).number, 0);
-            adopted.create(disk);
-        }
+        adopt();
         for (String name : unused) {
             disk.delete(name + SegmentSummary.SUFFIX);
             disk.delete(name);
@@ -272,6 +267,16 @@ public final class SegmentRecovery {
             last.file.flush();
         }
         found.stream().filter(this::wasRead).forEach(log.segments()::addSealed);
+    }
+
+    /** Writes the manifest of a new log, or of one in format 1. */
+    public void adopt() throws IOException {
+        if (isNew || isAdopted) {
+            Watermark.NOTHING.create(disk);
+            Manifest adopted =
+                    isNew ? Manifest.EMPTY : new Manifest(found.get(0).number, found.get(found.size() - 1).number, 0);
+            adopted.create(disk);
+        }
     }
 
     /** Closes the files; for who does not go on. */

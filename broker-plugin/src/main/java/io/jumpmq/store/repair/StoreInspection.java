@@ -8,6 +8,7 @@ import io.jumpmq.store.catalog.CatalogJournal;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.FileFailure;
 import io.jumpmq.store.disk.StoreLock;
+import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.SegmentScan;
@@ -139,16 +140,30 @@ public final class StoreInspection implements AutoCloseable {
         try (Look look = new Look((file, offset, size, type, what) -> {})) {
             List<Finding> findings = new ArrayList<>(look.report().findings());
             if (!findings.isEmpty()) {
-                StoreRepair repair = new StoreRepair(disks, look.found);
-                repair.messages(findings.stream()
-                        .filter(finding -> finding.file().startsWith("messages/"))
-                        .map(finding -> finding.file().substring("messages/".length()))
-                        .toList());
-                boolean isAgreedOn =
-                        findings.stream().allMatch(finding -> finding.file().startsWith("messages/"));
-                findings.addAll(isAgreedOn ? repair.catalog() : repair.catalogAlone());
+                findings.addAll(new StoreRepair(disks, look.found).run(findings));
             }
             return findings;
+        }
+    }
+
+    /**
+     * Converts the directory to this release's format, as a start would.
+     *
+     * @param isDryRun changes nothing
+     * @return what the upgrade changes, one sentence each; empty if the directory has the current format
+     * @throws io.jumpmq.store.format.DamagedException if a start would refuse the directory
+     */
+    public List<String> migrate(boolean isDryRun) throws IOException {
+        StoreRecovery found = StoreRecovery.read(disks, NoSupply.INSTANCE, 0, DamageHandler.REFUSED);
+        try {
+            StoreMigration migration = new StoreMigration(disks, found);
+            List<String> changes = migration.describe();
+            if (!isDryRun && !changes.isEmpty()) {
+                migration.run();
+            }
+            return changes;
+        } finally {
+            found.messages().close();
         }
     }
 
@@ -180,7 +195,7 @@ public final class StoreInspection implements AutoCloseable {
             found.catalog().changes().forEach(recorded -> {
                 if (recorded.change() instanceof Change.QueueDeclared queue) {
                     names.put(queue.id(), named(queue.vhost(), queue.name()));
-                } else if (recorded.change() instanceof Change.QueuePlaced queue) {
+                } else if (recorded.change() instanceof Change.Placement queue) {
                     queue.sites().forEach(site -> names.put(site, named(queue.vhost(), queue.name())));
                 }
             });

@@ -3,6 +3,7 @@ package io.jumpmq.store.repair;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.catalog.QueueSite;
+import io.jumpmq.broker.catalog.Replica;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.store.StoreDisks;
@@ -10,6 +11,7 @@ import io.jumpmq.store.StoreRecovery;
 import io.jumpmq.store.catalog.CatalogJournal;
 import io.jumpmq.store.catalog.CatalogRecovery.Recorded;
 import io.jumpmq.store.catalog.IncarnationFile;
+import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Records;
@@ -49,11 +51,69 @@ final class StoreRepair {
     }
 
     /**
+     * Repairs all that an inspection has found.
+     *
+     * @return what else was given up, and what was made in its place
+     */
+    List<Finding> run(List<Finding> findings) throws IOException {
+        String prefix = StoreDisks.MESSAGES + "/";
+        List<String> segments = findings.stream()
+                .map(Finding::file)
+                .filter(file -> file.startsWith(prefix))
+                .map(file -> file.substring(prefix.length()))
+                .toList();
+        boolean isMember = found.catalog().isShared() || !found.consensus().isNew();
+        if (isMember && segments.size() == findings.size() && !hasLostDeclarations()) {
+            LostDataMark.set(
+                    disks.catalog()); // First: once the segments are valid again, only the mark tells of the loss.
+            rewriteCatalog(disks.catalog(), found);
+            messages(segments);
+            return List.of(new Finding(
+                    "catalog/" + LostDataMark.NAME,
+                    0,
+                    "start the node as usual: its replicas of quorum queues will catch up from the other nodes",
+                    Effect.HARMLESS));
+        }
+        messages(segments);
+        return isMember
+                ? catalogAlone()
+                : catalog(found.catalog().changes(), found.catalog().incarnation());
+    }
+
+    /** Whether flushed messages belong to a queue that is newer than the catalog. Older unknown queues were deleted. */
+    private boolean hasLostDeclarations() {
+        long highest = new CatalogReplay(found.catalog().changes()).catalog().highestQueueId();
+        return messagesOfUnknown().stream()
+                .filter(queue -> queue > highest)
+                .map(found.messages().log().index()::firstPlace)
+                .anyMatch(first ->
+                        first != null && first.compareTo(found.messages().flushed()) < 0);
+    }
+
+    /** Begins a generation with exactly the changes that were found. The next start deletes the messages of other queues. */
+    static void rewriteCatalog(Disk disk, StoreRecovery found) throws IOException {
+        CatalogJournal journal = CatalogJournal.open(disk, found.catalog(), JOURNAL_STEP);
+        try {
+            journal.snapshot(
+                    found.catalog().plain(), queuesBeyond(found, found.catalog().plain()));
+        } finally {
+            journal.close();
+        }
+    }
+
+    /** The ids that have messages, but no queue in this catalog. */
+    private static Set<Long> queuesBeyond(StoreRecovery found, List<Change> catalog) {
+        Set<Long> beyond = new HashSet<>(found.messages().log().index().queues());
+        beyond.removeAll(QueueSite.ids(catalog));
+        return beyond;
+    }
+
+    /**
      * Writes segments anew, and what says which there are.
      *
      * @param damaged names of files with something wrong
      */
-    void messages(Collection<String> damaged) throws IOException {
+    private void messages(Collection<String> damaged) throws IOException {
         NavigableMap<Long, Segment> segments = new TreeMap<>();
         found.messages().log().segments().all().forEach(segment -> segments.put(segment.number, segment));
         Set<Long> missing = new HashSet<>();
@@ -126,23 +186,11 @@ final class StoreRepair {
     }
 
     /**
-     * Begins a new generation of the catalog with what can be made again. Messages whose queue is not known come into one
-     * of their own.
-     *
-     * @return what was given up with what could not be read, and what was made in its place
+     * A node that has lost a part of the catalog or the Raft log leaves its cluster, for the others hold it to what it has lost. It is a
+     * new node then, on its own, and keeps the queues and replicas that it had.
      */
-    List<Finding> catalog() throws IOException {
-        return catalog(found.catalog().changes(), found.catalog().incarnation());
-    }
-
-    /**
-     * The same. A node of a cluster leaves it, for what it has lost others hold it to: it is a new node then, on its own, and keeps the
-     * queues that were at home on it.
-     */
-    List<Finding> catalogAlone() throws IOException {
-        if (!found.catalog().isShared() && found.consensus().isNew()) {
-            return catalog();
-        }
+    private List<Finding> catalogAlone() throws IOException {
+        disks.catalog().delete(LostDataMark.NAME);
         NodeId before = before();
         List<Finding> told = new ArrayList<>(catalog(
                 found.catalog().changes().stream()
@@ -160,7 +208,8 @@ final class StoreRepair {
                 "catalog/" + IncarnationFile.NAME,
                 0,
                 "this is now a new standalone node; remove the old node" + (before == null ? "" : " " + before)
-                        + " with 'jumpmq cluster forget'",
+                        + " with 'jumpmq cluster forget'. To rejoin, save the messages of its classic queues, then run"
+                        + " 'jumpmq cluster join HOST:PORT --discard'; quorum queues get new replicas by themselves",
                 Effect.HARMLESS));
         return told;
     }
@@ -177,6 +226,7 @@ final class StoreRepair {
                 || change instanceof Change.MemberPut
                 || change instanceof Change.MemberRemoved
                 || change instanceof Change.CatalogVersionRaised
+                || change instanceof Change.AvailabilityChanged
                 || change instanceof Change.Diverged
                 || change instanceof Change.LogApplied
                 || change instanceof Change.RequestDecided;
@@ -186,11 +236,20 @@ final class StoreRepair {
     private static Recorded atHome(Recorded recorded, @Nullable NodeId before) {
         if (recorded.change() instanceof Change.QueuePlaced placed) {
             return new Recorded(atHome(placed, before), recorded.file(), recorded.offset());
+        } else if (recorded.change() instanceof Change.ReplicasChanged changed) {
+            return new Recorded(atHome(changed, before), recorded.file(), recorded.offset());
         }
         return recorded.change() instanceof Change.QueueDeclared queue
                         && (before == null || queue.home().node().equals(before))
                 ? new Recorded(queue.at(Incarnation.UNKNOWN), recorded.file(), recorded.offset())
                 : recorded;
+    }
+
+    /** The node's replica becomes the queue. */
+    private static Change atHome(Change.ReplicasChanged changed, @Nullable NodeId before) {
+        Replica own = before == null ? null : changed.replicas().replicaOn(before);
+        QueueSite site = own == null ? changed.replicas().site() : new QueueSite(Incarnation.UNKNOWN, own.storeId());
+        return atHome(new Change.QueuePlaced(changed.vhost(), changed.name(), site, null), before);
     }
 
     /** Of one that was moving, the node keeps what it has. */
@@ -202,6 +261,7 @@ final class StoreRepair {
                 placed.vhost(), placed.name(), isHere ? new QueueSite(Incarnation.UNKNOWN, site.id()) : site, null);
     }
 
+    /** Begins a generation with the changes that still apply. Messages of an unknown queue get a queue of their own. */
     private List<Finding> catalog(List<Recorded> changes, @Nullable Incarnation incarnation) throws IOException {
         CatalogReplay replay = new CatalogReplay(changes);
         List<Finding> told = new ArrayList<>();
@@ -228,9 +288,19 @@ final class StoreRepair {
             IncarnationFile.create(disks.catalog(), incarnation);
         }
         CatalogJournal journal = new CatalogJournal(disks.catalog(), newest, JOURNAL_STEP);
-        journal.snapshot(replay.catalog().snapshot(), Set.of());
+        List<Change> snapshot = replay.catalog().snapshot();
+        Set<Long> deleted = queuesBeyond(found, snapshot);
+        deleted.retainAll(deletedQueues());
+        journal.snapshot(snapshot, deleted);
         journal.close();
         return told;
+    }
+
+    /** The ids of queues whose deletion the catalog has recorded, even if the message log has lost it. */
+    private Set<Long> deletedQueues() {
+        Set<Long> deleted = new HashSet<>(found.catalog().queues());
+        deleted.removeAll(QueueSite.ids(found.catalog().plain()));
+        return deleted;
     }
 
     /** The ids of queues that have messages, and of which the catalog has never heard. */

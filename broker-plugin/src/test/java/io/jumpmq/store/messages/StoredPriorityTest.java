@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The log selects messages by priority, also after a restart. */
-class StoredPriorityTest {
+public class StoredPriorityTest {
     private static final long QUEUE = 1;
     private static final long SEGMENT_BYTES = 1 << 16;
 
@@ -98,7 +98,7 @@ class StoredPriorityTest {
         return new Message("", new byte[0], BasicFormat.INSTANCE.header(properties), new byte[1_000]);
     }
 
-    private static QueueSettings settings(boolean quorum, int maxPriority) {
+    public static QueueSettings settings(boolean quorum, int maxPriority) {
         OptionalLong none = OptionalLong.empty();
         return new QueueSettings(
                 quorum,
