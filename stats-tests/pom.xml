@@ -19,6 +19,19 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- For io.jumpmq.gossip, which needs only the JDK. -->
+      <groupId>io.jumpmq</groupId>
+      <artifactId>broker-plugin</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-math3</artifactId>
       <scope>test</scope>

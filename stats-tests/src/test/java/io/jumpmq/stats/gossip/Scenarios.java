@@ -1,0 +1,144 @@
+package io.jumpmq.stats.gossip;
+
+import io.jumpmq.gossip.Counter;
+
+/** The measurements. Each builds its own cluster from a seed; a time is infinite if the cluster never got there. */
+final class Scenarios {
+    private static final int BURST_ITEMS = 50;
+    private static final int ITEM_BYTES = 100;
+    private static final int WARM_UP_MILLIS = 2_000;
+    private static final int GIVE_UP_MILLIS = 40_000;
+
+    private Scenarios() {}
+
+    /**
+     * @param seconds from the last broadcast until all members have all
+     * @param quietSeconds from the last broadcast until the last payload was sent
+     * @param copies how often a member received an item, on average
+     */
+    record Spread(double seconds, double quietSeconds, double copies) {}
+
+    private static Simulation warm(int size, Network network, long seed) {
+        Simulation simulation = new Simulation(size, network, seed);
+        simulation.run(WARM_UP_MILLIS);
+        return simulation;
+    }
+
+    /** 50 broadcasts of 100 bytes from random members within one second. */
+    private static void burst(Simulation simulation) {
+        for (int i = 0; i < BURST_ITEMS; i++) {
+            simulation.run(1_000 / BURST_ITEMS);
+            simulation.randomNode().publish(ITEM_BYTES);
+        }
+    }
+
+    /** Bursts that begin two seconds apart. */
+    static Spread bursts(int count, int size, Network network, long seed) {
+        Simulation simulation = warm(size, network, seed);
+        for (int i = 0; i < count; i++) {
+            simulation.run(i == 0 ? 0 : 1_000);
+            burst(simulation);
+        }
+        return spread(simulation, count == 1 ? 1_000 : 60_000);
+    }
+
+    /** One broadcast into a cluster at rest, as a ring change is. */
+    static Spread single(int size, Network network, long seed) {
+        Simulation simulation = warm(size, network, seed);
+        simulation.randomNode().publish(ITEM_BYTES);
+        return spread(simulation, 1_000);
+    }
+
+    private static Spread spread(Simulation simulation, long watchMillis) {
+        long start = simulation.nowMillis();
+        boolean isDelivered = simulation.runUntil(simulation::isDelivered, GIVE_UP_MILLIS);
+        simulation.run(watchMillis);
+        return new Spread(
+                seconds(isDelivered, simulation.lastDeliveryMillis() - start),
+                seconds(isDelivered, simulation.lastPayloadMillis() - start),
+                simulation.total(Counter.ITEMS_RECEIVED)
+                        / (double) simulation.publishedItems()
+                        / simulation.nodes().size());
+    }
+
+    private static double seconds(boolean isReached, long millis) {
+        return isReached ? Math.max(0, millis) / 1e3 : Double.POSITIVE_INFINITY;
+    }
+
+    /** What a member sends in a second at rest after a burst, with IP and UDP headers. */
+    static double idleBytesPerSecond(int size, long seed) {
+        Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
+        burst(simulation);
+        simulation.run(5_000);
+        long before = bytesOnWire(simulation);
+        simulation.run(10_000);
+        return (bytesOnWire(simulation) - before) / 10.0 / size;
+    }
+
+    private static long bytesOnWire(Simulation simulation) {
+        return simulation.total(Counter.BYTES_SENT)
+                + Simulation.PACKET_HEADER_BYTES * simulation.total(Counter.DATAGRAMS_SENT);
+    }
+
+    /** How often a running member was declared down, at 5 % loss. */
+    static long falseDowns(int size, int nodeHours, long seed) {
+        Simulation simulation = new Simulation(size, Network.tenRegions(0.05), seed);
+        simulation.run(3_600_000L * nodeHours / size + 1);
+        return simulation.downVerdicts();
+    }
+
+    /** From a crash until all members have the member as down, at 5 % loss. */
+    static double crashSeconds(int size, long seed) {
+        Simulation simulation = warm(size, Network.tenRegions(0.05), seed);
+        long start = simulation.nowMillis();
+        simulation.randomNode().crash();
+        boolean isKnown = simulation.runUntil(() -> simulation.downVerdicts() >= size - 1, GIVE_UP_MILLIS);
+        return seconds(isKnown && simulation.isMembershipKnown(), simulation.lastMemberChangeMillis() - start);
+    }
+
+    /** From the end of a partition of 60 s, with a burst on both sides, until all have all items and all members as alive. */
+    static double healSeconds(int size, int cutOff, long seed) {
+        Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
+        simulation.nodes().subList(0, cutOff).forEach(node -> node.moveToSide(1));
+        simulation.run(29_000);
+        burst(simulation);
+        simulation.run(30_000);
+        if (simulation.downVerdicts() < (long) cutOff * (size - cutOff)) {
+            throw new IllegalStateException("the partition has gone unnoticed");
+        }
+        simulation.nodes().forEach(node -> node.moveToSide(0));
+        return secondsUntilEqual(simulation);
+    }
+
+    /** From the end of a pause of 30 s, during which the member missed a burst, until all are equal. */
+    static double resumeSeconds(int size, long seed) {
+        Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
+        burst(simulation);
+        Simulation.Node paused = simulation.randomNode();
+        paused.pause();
+        simulation.run(30_000);
+        long verdicts = simulation.downVerdicts();
+        paused.resume();
+        double seconds = secondsUntilEqual(simulation);
+        simulation.run(15_000);
+        return simulation.downVerdicts() == verdicts ? seconds : Double.POSITIVE_INFINITY;
+    }
+
+    /** From a member's restart without state, some time after its crash, until all are equal. */
+    static double restartSeconds(int size, long downMillis, long seed) {
+        Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
+        burst(simulation);
+        simulation.run(2_000);
+        simulation.nodes().get(0).crash();
+        simulation.run(downMillis);
+        simulation.nodes().get(0).restart(simulation.nodes().get(1));
+        return secondsUntilEqual(simulation);
+    }
+
+    private static double secondsUntilEqual(Simulation simulation) {
+        long start = simulation.nowMillis();
+        boolean isEqual =
+                simulation.runUntil(() -> simulation.isDelivered() && simulation.isMembershipKnown(), GIVE_UP_MILLIS);
+        return seconds(isEqual, Math.max(simulation.lastDeliveryMillis(), simulation.lastMemberChangeMillis()) - start);
+    }
+}
