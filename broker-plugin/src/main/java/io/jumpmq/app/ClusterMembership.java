@@ -13,10 +13,13 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.cluster.ClusterNode;
 import io.jumpmq.cluster.EngineCodec;
+import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.cluster.link.DeferredLinks;
 import io.jumpmq.cluster.link.LocalNode;
 import io.jumpmq.cluster.link.NettyLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
+import io.jumpmq.cluster.router.CatalogFeed;
+import io.jumpmq.cluster.router.RouterHost;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.store.DiskStore;
 import io.jumpmq.store.raft.DiskRaftStore;
@@ -37,7 +40,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A running broker's part in its cluster: the links, what it agrees on with others, the queues of others. */
-final class ClusterMembership implements AutoCloseable {
+final class ClusterMembership implements Membership {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
     /** So long after an attempt that failed the next one begins. */
@@ -59,12 +62,17 @@ final class ClusterMembership implements AutoCloseable {
     private final Loop catalogLoop;
     private final DiskStore store;
     private final Member self;
+    private final ClusterSockets sockets;
     private final NettyLinks links;
+    private final CatalogFeed feed;
     private final ClusterNode node;
     private final ClusterQueues queues;
     private final Rediscovery rediscovery;
     private final CompletableFuture<@Nullable Void> begun = new CompletableFuture<>();
     private volatile boolean closed;
+
+    /** Null while the node starts, and without a secret to seal gossip with. */
+    private volatile @Nullable RouterHost routers;
 
     /**
      * Opens the cluster port. Nobody is let in before {@link #begin}.
@@ -86,8 +94,10 @@ final class ClusterMembership implements AutoCloseable {
         this.catalogLoop = loops.catalogLoop();
         this.store = store;
         Incarnation incarnation = store.incarnation();
+        sockets = new ClusterSockets(loops);
+        feed = new CatalogFeed(store.catalogRecorder());
         links = new NettyLinks(
-                new ClusterSockets(loops),
+                sockets,
                 new LocalNode(incarnation, name, version, this::clusterId),
                 this::member,
                 settings.secret(),
@@ -95,9 +105,9 @@ final class ClusterMembership implements AutoCloseable {
         int port = links.listen(settings.listen());
         self = new Member(incarnation.node(), name, settings.host(), port, version);
         node = new ClusterNode(
-                new ClusterNode.Wiring(
-                        self, incarnation, catalogLoop, links, store.catalogRecorder(), new SecureRandom()),
+                new ClusterNode.Wiring(self, incarnation, catalogLoop, links, feed, new SecureRandom()),
                 settings.timeouts());
+        node.follow(feed::applied);
         queues = new ClusterQueues(incarnation, loops.loops(), formats, new DeferredLinks(links, begun));
         rediscovery = new Rediscovery(settings.discovery(), node);
     }
@@ -107,18 +117,28 @@ final class ClusterMembership implements AutoCloseable {
     }
 
     private @Nullable Member member(NodeId id) {
-        return begun.isDone() ? node.member(id) : null;
+        Member member = begun.isDone() ? node.member(id) : null;
+        RouterHost host = routers;
+        return member == null && host != null ? host.router(id) : member;
     }
 
-    CatalogLog log() {
+    @Override
+    public Incarnation incarnation() {
+        return store.incarnation();
+    }
+
+    @Override
+    public CatalogLog log() {
         return node.log();
     }
 
-    QueuePlacement placement() {
+    @Override
+    public QueuePlacement placement() {
         return queues;
     }
 
-    Cluster cluster() {
+    @Override
+    public Cluster cluster() {
         return node.admin();
     }
 
@@ -126,14 +146,15 @@ final class ClusterMembership implements AutoCloseable {
      * Takes part from now on: as the member that the node was, or as a new one. Returns when it has caught up; a member that reaches too
      * few others does not wait for long.
      */
-    void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
+    @Override
+    public void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
             throws IOException {
         begun.complete(null);
         broker.commands().replicateQueues(settings.replication().groupSize());
         queues.serve(broker, self.name());
         RunningBroker.onLoop(catalogLoop, () -> {
             node.share(broker);
-            node.watch(connections);
+            node.watch(RouterHost.withLeased(connections, () -> routers));
             node.controller().growQueues(settings.replication().reconciles());
             node.controller().drainWhile(() -> closed || isDrained.getAsBoolean());
         });
@@ -171,6 +192,24 @@ final class ClusterMembership implements AutoCloseable {
             release(broker, Long.MAX_VALUE);
         }
         formation.requireWanted();
+        serveRouters(broker);
+    }
+
+    private void serveRouters(Broker broker) {
+        ClusterSecret secret = settings.secret();
+        UUID cluster = node.cluster();
+        if (secret != null && cluster != null) {
+            RouterHost host = new RouterHost(
+                    sockets.wiring(self, settings.listen(), secret),
+                    cluster,
+                    broker,
+                    node.admin(),
+                    feed,
+                    links,
+                    node.rpc());
+            routers = host;
+            broker.attach(host);
+        }
     }
 
     /** Whoever has forgotten --join once would believe that the node is where it says now. */
@@ -184,7 +223,8 @@ final class ClusterMembership implements AutoCloseable {
     }
 
     /** Tells, once, when the cluster goes on without this node. */
-    void whenExcluded(Consumer<Throwable> listener) {
+    @Override
+    public void whenExcluded(Consumer<Throwable> listener) {
         whenExcludedFor(reason -> {
             LOG.error("Stopping this node: {}", reason.getMessage());
             listener.accept(reason);
@@ -198,7 +238,8 @@ final class ClusterMembership implements AutoCloseable {
     }
 
     /** Tells whether this node is with the majority, now and whenever that changes. An election does not change it. */
-    void watchQuorum(Consumer<Boolean> watcher) {
+    @Override
+    public void watchQuorum(Consumer<Boolean> watcher) {
         boolean now = !node.isInMinority();
         watcher.accept(now);
         catalogLoop.submit((Consumer<Boolean> told) -> watch(told, now), watcher);
@@ -280,11 +321,16 @@ final class ClusterMembership implements AutoCloseable {
                 .join();
         handOver(RELEASE_MILLIS);
         RunningBroker.onLoop(catalogLoop, node::stop);
+        RouterHost host = routers;
+        if (host != null) {
+            host.close();
+        }
         links.close();
     }
 
     /** Has other nodes take over the quorum queues and the catalog that this drained node leads, and waits for that. */
-    void handOver() {
+    @Override
+    public void handOver() {
         handOver(DRAIN_MILLIS);
     }
 

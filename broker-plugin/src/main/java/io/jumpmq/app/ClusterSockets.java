@@ -1,12 +1,16 @@
 package io.jumpmq.app;
 
+import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.cluster.link.LinkSockets;
+import io.jumpmq.cluster.router.RouterWiring;
 import io.jumpmq.transport.EventLoops;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.ServerChannel;
+import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -35,5 +39,17 @@ public record ClusterSockets(EventLoops all) implements LinkSockets {
     @Override
     public Class<? extends Channel> channel() {
         return EventLoops.channel();
+    }
+
+    /** Gossip runs on the catalog's loop, and takes the UDP port with the number of the links' TCP port. */
+    RouterWiring wiring(Member self, InetSocketAddress listen, ClusterSecret secret) {
+        Loop loop = all.catalogLoop();
+        return new RouterWiring(
+                self,
+                new InetSocketAddress(listen.getAddress(), self.port()),
+                secret,
+                loop,
+                all.thread(loop),
+                EventLoops.datagramChannel());
     }
 }

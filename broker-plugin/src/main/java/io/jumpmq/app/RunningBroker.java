@@ -66,7 +66,7 @@ final class RunningBroker implements AutoCloseable {
 
     private final EventLoops loops;
     private final @Nullable DiskStore store;
-    private final @Nullable ClusterMembership cluster;
+    private final @Nullable Membership cluster;
     private final Plugins plugins;
     private final Node node;
     private final Authenticator authenticator;
@@ -80,7 +80,7 @@ final class RunningBroker implements AutoCloseable {
             JumpMq.Builder settings,
             EventLoops loops,
             @Nullable DiskStore store,
-            @Nullable ClusterMembership cluster,
+            @Nullable Membership cluster,
             Plugins plugins,
             Node node,
             LoginGuard guard) {
@@ -206,7 +206,7 @@ final class RunningBroker implements AutoCloseable {
                 running.queues().pageOut();
             }
         });
-        ClusterMembership cluster;
+        Membership cluster;
         try {
             cluster = cluster(settings, loops, store);
         } catch (IOException | RuntimeException | Error e) {
@@ -214,7 +214,7 @@ final class RunningBroker implements AutoCloseable {
             throw e;
         }
         Broker broker = new Broker(
-                store == null ? Incarnation.ofNewNode() : store.incarnation(),
+                cluster != null ? cluster.incarnation() : store == null ? Incarnation.ofNewNode() : store.incarnation(),
                 loops.loops(),
                 loops.catalogLoop(),
                 plugins.types(),
@@ -257,8 +257,8 @@ final class RunningBroker implements AutoCloseable {
         }
     }
 
-    private static @Nullable ClusterMembership cluster(
-            JumpMq.Builder settings, EventLoops loops, @Nullable DiskStore store) throws IOException {
+    private static @Nullable Membership cluster(JumpMq.Builder settings, EventLoops loops, @Nullable DiskStore store)
+            throws IOException {
         if (settings.cluster == null) {
             return null;
         } else if (store == null) {

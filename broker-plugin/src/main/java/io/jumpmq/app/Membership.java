@@ -1,0 +1,38 @@
+package io.jumpmq.app;
+
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.cluster.ClientConnections;
+import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.runtime.QueuePlacement;
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** A running broker's part in a cluster: as one of its nodes, or as a router. */
+interface Membership extends AutoCloseable {
+    Incarnation incarnation();
+
+    CatalogLog log();
+
+    QueuePlacement placement();
+
+    Cluster cluster();
+
+    /** Takes part from now on, and returns when clients may connect. */
+    void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
+            throws IOException;
+
+    /** Calls the listener once, when the cluster goes on without this node. */
+    default void whenExcluded(Consumer<Throwable> listener) {}
+
+    /** Reports whether this node is with the majority, now and whenever that changes. */
+    default void watchQuorum(Consumer<Boolean> watcher) {}
+
+    /** Has other nodes take over what this one leads. */
+    default void handOver() {}
+
+    @Override
+    void close();
+}

@@ -1,0 +1,140 @@
+package io.jumpmq.cluster.router;
+
+import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.catalog.CatalogRecorder;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.cluster.link.Wire;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Turns what a node records of its catalog into {@link LogEntry entries} for routers, and keeps the newest. */
+public final class CatalogFeed implements CatalogRecorder {
+    /** A router that is further behind gets a snapshot. */
+    private static final int HISTORY_BYTES = 2 << 20;
+
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    private record Kept(long previous, long index, byte[] encoded) {}
+
+    private final CatalogRecorder recorder;
+    private final List<Change> pending = new ArrayList<>();
+    private final ArrayDeque<Kept> history = new ArrayDeque<>();
+    private @Nullable GossipEndpoint endpoint;
+    private long historyBytes;
+
+    /** 0 until this process has applied an entry: a restart may have recovered half of one. */
+    private long index;
+
+    /** Whether the pending changes alter a ring; those before this process's first entry may have. */
+    private boolean changesRing = true;
+
+    private volatile long ringIndex;
+
+    /** A feed that passes all calls on. */
+    public CatalogFeed(CatalogRecorder recorder) {
+        this.recorder = recorder;
+    }
+
+    void spreadBy(GossipEndpoint newEndpoint) {
+        endpoint = newEndpoint;
+    }
+
+    @Override
+    public boolean record(CatalogLog.Decision decision, CatalogLog.Machine catalog) throws IOException {
+        if (LogEntry.changesRing(decision.changes(), catalog.catalog())) {
+            changesRing = true;
+            ringIndex = index + 1; // Before the ring changes; the exact index follows when the entry is complete.
+        }
+        boolean isRecorded = recorder.record(decision, catalog);
+        if (isRecorded) {
+            decision.noted().stream().filter(LogEntry::isForRouters).forEach(pending::add);
+        }
+        return isRecorded;
+    }
+
+    /** The log is applied up to here. */
+    public void applied(long newIndex) {
+        if (changesRing) {
+            changesRing = false;
+            ringIndex = newIndex;
+        }
+        if (index > 0 && endpoint != null && endpoint.hasPeers()) {
+            LogEntry entry = new LogEntry(index, newIndex, List.copyOf(pending));
+            keep(new Kept(index, newIndex, entry.encode()));
+            endpoint.publish(entry);
+        }
+        index = newIndex;
+        pending.clear();
+    }
+
+    private void keep(Kept entry) {
+        history.add(entry);
+        historyBytes += entry.encoded.length;
+        while (historyBytes > HISTORY_BYTES) {
+            historyBytes -= history.remove().encoded.length;
+        }
+    }
+
+    /** Whether the catalog is exactly that of {@link #index}. */
+    boolean isWhole() {
+        return index > 0 && pending.isEmpty();
+    }
+
+    long index() {
+        return index;
+    }
+
+    /** Any thread. */
+    long ringIndex() {
+        return ringIndex;
+    }
+
+    /** Writes what a router at an index lacks: entries if they are still kept, else a snapshot. */
+    void writeSince(ByteBuf out, long routerIndex, Supplier<List<Change>> snapshot) {
+        ArrayDeque<byte[]> missing = new ArrayDeque<>();
+        long from = index;
+        for (Iterator<Kept> newestFirst = history.descendingIterator(); from > routerIndex && newestFirst.hasNext(); ) {
+            Kept entry = newestFirst.next();
+            missing.addFirst(entry.encoded);
+            from = entry.previous;
+        }
+        boolean needsSnapshot = routerIndex < index && from != routerIndex;
+        out.writeBoolean(needsSnapshot);
+        if (needsSnapshot) {
+            out.writeBytes(new LogEntry(
+                            0,
+                            index,
+                            snapshot.get().stream()
+                                    .filter(LogEntry::isForRouters)
+                                    .toList())
+                    .encode());
+        } else {
+            Wire.writeList(out, missing, ByteBuf::writeBytes);
+        }
+    }
+
+    @Override
+    public void whenFlushed(Runnable action) {
+        recorder.whenFlushed(action);
+    }
+
+    @Override
+    public boolean hasRoom(long bytes) {
+        return recorder.hasRoom(bytes);
+    }
+
+    @Override
+    public void flush() throws IOException {
+        recorder.flush();
+    }
+
+    @Override
+    public void compact(CatalogLog.Machine catalog) {
+        recorder.compact(catalog);
+    }
+}

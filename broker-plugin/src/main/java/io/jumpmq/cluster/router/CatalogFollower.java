@@ -1,0 +1,92 @@
+package io.jumpmq.cluster.router;
+
+import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.InapplicableException;
+import io.jumpmq.cluster.link.Wire;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Applies the entries of the cluster's log to a router's catalog, in order, whether gossip or the uplink brings them. */
+final class CatalogFollower {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+
+    /**
+     * How far the catalog has come.
+     *
+     * @param index 0 while it needs a snapshot
+     * @param ringChanges how many entries and snapshots have changed a ring
+     * @param isChangingRing whether one is doing so now
+     */
+    record Progress(long index, long ringChanges, boolean isChangingRing) {}
+
+    private final CatalogLog.Machine machine;
+    private final Consumer<LogEntry> applied;
+    private UnaryOperator<Change> translation = UnaryOperator.identity();
+    private volatile Progress progress = new Progress(0, 0, false);
+
+    /** @param applied receives each entry, and each snapshot as one whose previous index is 0 */
+    CatalogFollower(CatalogLog.Machine machine, Consumer<LogEntry> applied) {
+        this.machine = machine;
+        this.applied = applied;
+    }
+
+    /** Any thread. */
+    Progress progress() {
+        return progress;
+    }
+
+    long index() {
+        return progress.index;
+    }
+
+    /** See {@link ConnectionLease#toRouter}. */
+    void translateBy(UnaryOperator<Change> newTranslation) {
+        translation = newTranslation;
+    }
+
+    /** Reads and applies what {@link CatalogFeed#writeSince} has written. */
+    void read(ByteBuf in) {
+        if (!in.readBoolean()) {
+            Wire.readList(in, LogEntry::read).forEach(this::offer);
+            return;
+        }
+        LogEntry snapshot = LogEntry.read(in);
+        if (snapshot.index() > index()) {
+            apply(snapshot, machine.catalog().difference(translated(snapshot)));
+        }
+    }
+
+    /** Applies an entry if it is the next. */
+    void offer(LogEntry entry) {
+        if (entry.previous() == index()) {
+            apply(entry, translated(entry));
+        }
+    }
+
+    private List<Change> translated(LogEntry entry) {
+        return entry.changes().stream().map(translation).toList();
+    }
+
+    private void apply(LogEntry entry, List<Change> changes) {
+        boolean changesRing = LogEntry.changesRing(changes, machine.catalog());
+        long ringChanges = progress.ringChanges + (changesRing ? 1 : 0);
+        progress = new Progress(index(), ringChanges, changesRing);
+        try {
+            machine.apply(changes);
+        } catch (InapplicableException e) {
+            LOG.error(
+                    "Cannot apply log entry {} to this router's catalog; loading a snapshot. Please report this.",
+                    entry.index(),
+                    e);
+            progress = new Progress(0, ringChanges, true);
+            return;
+        }
+        progress = new Progress(entry.index(), ringChanges, false);
+        applied.accept(entry);
+    }
+}

@@ -1,0 +1,186 @@
+package io.jumpmq.cluster.router;
+
+import com.dynatrace.hash4j.hashing.Hashing;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.gossip.Address;
+import io.jumpmq.gossip.Counter;
+import io.jumpmq.gossip.EveryTopic;
+import io.jumpmq.gossip.Gossip;
+import io.jumpmq.gossip.GossipOutput;
+import io.jumpmq.gossip.GossipSettings;
+import io.jumpmq.gossip.Member;
+import io.jumpmq.gossip.Seal;
+import java.security.SecureRandom;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the gossip core with a socket and timers. Its one topic has one stream: the entries of the cluster's log. */
+final class GossipEndpoint implements GossipOutput {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+    private static final int CATALOG_TOPIC = 1;
+    private static final long LOG_STREAM = 0;
+    private static final long LEAVE_MILLIS = 1_000;
+
+    /** Stands for an entry that does not fit a datagram. */
+    private static final byte[] TOO_LARGE = {};
+
+    private final Loop loop;
+    private final GossipSocket socket;
+    private final Gossip gossip;
+    private final EveryTopic entries;
+    private final boolean isNode;
+    private final Map<NodeId, Member> runningRouters = new ConcurrentHashMap<>();
+    private long timerMillis = Long.MAX_VALUE;
+    private boolean hasPeers;
+
+    /**
+     * @param region null on a node
+     * @param handler receives the entries; an empty payload is one that has to be fetched from a node
+     */
+    GossipEndpoint(RouterWiring wiring, UUID cluster, @Nullable String region, EveryTopic.Handler handler) {
+        loop = wiring.loop();
+        isNode = region == null;
+        socket = new GossipSocket(loop, this::receive);
+        Address address = new Address(wiring.self().host(), wiring.self().port());
+        RouterIdentity identity = new RouterIdentity(
+                wiring.self().id(), wiring.self().version(), wiring.self().name());
+        Member self = Member.starting(
+                Hashing.xxh3_64().hashCharsToLong(identity.name() + " " + address),
+                loop.wallMillis(),
+                address,
+                Objects.requireNonNullElse(region, ""),
+                isNode ? "" : identity.metadata());
+        Seal seal = Seal.aesGcm(wiring.secret().derive("gossip " + cluster), cluster.hashCode(), new SecureRandom());
+        gossip = new Gossip(self, GossipSettings.WAN, seal, new SplittableRandom(), this);
+        entries = gossip.every(CATALOG_TOPIC, member -> true, handler);
+    }
+
+    GossipSocket socket() {
+        return socket;
+    }
+
+    /** For reading. */
+    Gossip gossip() {
+        return gossip;
+    }
+
+    /** Whether it has ever known another member. Until then the cluster has no routers. */
+    boolean hasPeers() {
+        return hasPeers;
+    }
+
+    private void receive(Address from, byte[] datagram) {
+        gossip.receive(from, datagram, loop.nowMillis());
+        setTimer();
+    }
+
+    void join(Collection<Address> seeds) {
+        gossip.join(seeds, loop.nowMillis());
+        setTimer();
+    }
+
+    void learn(Collection<Member> members) {
+        gossip.learn(members, loop.nowMillis());
+        setTimer();
+    }
+
+    /** Tells the other members that this one stops. Not on a loop. */
+    void close() {
+        CompletableFuture.runAsync(() -> gossip.leave(loop.nowMillis()), task -> loop.submit(Runnable::run, task))
+                .completeOnTimeout(null, LEAVE_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
+        socket.close();
+    }
+
+    /** Spreads an entry, unless it is known here. Members that do not get it fetch it from a node. */
+    void publish(LogEntry entry) {
+        byte[] payload = entry.encode();
+        if (entries.head(LOG_STREAM) < entry.index() - 1) {
+            skipTo(entry.index() - 1);
+        }
+        if (!entries.publish(
+                LOG_STREAM,
+                entry.index(),
+                payload.length > Gossip.MAX_PAYLOAD_BYTES ? TOO_LARGE : payload,
+                loop.nowMillis())) {
+            skipTo(entry.index());
+        }
+        setTimer();
+    }
+
+    void skipTo(long index) {
+        entries.skipTo(LOG_STREAM, index, loop.nowMillis());
+        setTimer();
+    }
+
+    private void setTimer() {
+        long due = gossip.nextTickMillis();
+        if (due < timerMillis) {
+            timerMillis = due;
+            loop.schedule(() -> onTimer(due), Math.max(1, due - loop.nowMillis()));
+        }
+    }
+
+    private void onTimer(long due) {
+        if (due == timerMillis) {
+            timerMillis = Long.MAX_VALUE;
+            gossip.tick(loop.nowMillis());
+            setTimer();
+        }
+    }
+
+    @Override
+    public void send(Address to, byte[] datagram) {
+        socket.send(to, datagram);
+    }
+
+    @Override
+    public void memberChanged(Member member) {
+        hasPeers = true;
+        runningRouters.values().removeIf(known -> known.id() == member.id());
+        RouterIdentity router = RouterIdentity.of(member);
+        if (router != null && member.isUp()) {
+            runningRouters.put(router.id(), member);
+        }
+        if (router != null && isNode) {
+            String state = member.state() == Member.State.LEFT
+                    ? "stopped"
+                    : member.state().name().toLowerCase(Locale.ROOT);
+            LOG.info("Router '{}' at {} is {}", router.name(), member.address(), state);
+        }
+    }
+
+    /** See {@link Routers#router}. Any thread. */
+    io.jumpmq.broker.cluster.@Nullable Member router(NodeId id) {
+        Member member = runningRouters.get(id);
+        RouterIdentity router = member == null ? null : RouterIdentity.of(member);
+        return member == null || router == null
+                ? null
+                : new io.jumpmq.broker.cluster.Member(
+                        id,
+                        router.name(),
+                        member.address().host(),
+                        member.address().port(),
+                        router.version());
+    }
+
+    Map<String, Long> counters() {
+        Map<String, Long> counters = new LinkedHashMap<>();
+        for (Counter counter : Counter.values()) {
+            counters.put(counter.name().toLowerCase(Locale.ROOT), gossip.count(counter));
+        }
+        return counters;
+    }
+}

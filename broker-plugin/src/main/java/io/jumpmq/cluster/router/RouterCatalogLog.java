@@ -1,0 +1,186 @@
+package io.jumpmq.cluster.router;
+
+import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.catalog.CatalogLog.Batch;
+import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.cluster.ClientConnections;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.ConnectionId;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.cluster.link.Wire;
+import io.jumpmq.value.AmqpException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A router's read-only catalog log. It sends commands to a node, and answers when their changes have come back. Even a
+ * declaration that changes nothing here is sent, because its queue may have just been deleted.
+ */
+final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
+    /** How long a command waits for a new uplink. */
+    private static final long RECONNECT_MILLIS = 3_000;
+
+    private static final String EXCLUSIVE_QUEUES_LOST =
+            "the router lost its link to the node with this connection's exclusive queues: reconnect and declare them again";
+
+    private record Waiting(Consumer<ConnectionLease> send, Runnable giveUp) {}
+
+    private final Loop loop;
+    private final Incarnation self;
+    private final LongSupplier clock;
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final CompletableFuture<@Nullable Void> firstConnection = new CompletableFuture<>();
+
+    /** The connections that have declared an exclusive queue under the current lease. Only they need to be released. */
+    private final Set<ConnectionId> owners = new HashSet<>();
+
+    private @Nullable Machine machine;
+    private @Nullable ClientConnections connections;
+    private volatile @Nullable Uplink uplink;
+    private @Nullable ConnectionLease lease;
+
+    /** @param clock the time of the loops, for any thread */
+    RouterCatalogLog(Loop loop, Incarnation self, LongSupplier clock) {
+        this.clock = clock;
+        this.loop = loop;
+        this.self = self;
+    }
+
+    @Override
+    public void attach(Machine newMachine) {
+        machine = newMachine;
+    }
+
+    Machine machine() {
+        return Objects.requireNonNull(machine);
+    }
+
+    /** Completes when the router has the catalog. Any thread. */
+    CompletableFuture<?> firstConnection() {
+        return firstConnection;
+    }
+
+    void start(Uplink newUplink, ClientConnections clients) {
+        uplink = newUplink;
+        connections = clients;
+        newUplink.connect();
+    }
+
+    @Override
+    public void connected(ConnectionLease newLease) {
+        lease = newLease;
+        while (!waiting.isEmpty()) {
+            waiting.remove().send.accept(newLease);
+        }
+        firstConnection.complete(null);
+    }
+
+    @Override
+    public void lost() {
+        lease = null;
+        owners.clear();
+        machine()
+                .catalog()
+                .ownersOn(self.node())
+                .forEach(owner -> Objects.requireNonNull(connections).close(owner, EXCLUSIVE_QUEUES_LOST));
+    }
+
+    @Override
+    public boolean isCutOff() {
+
+        Uplink started = uplink;
+        return started == null || started.isCutOffAt(clock.getAsLong());
+    }
+
+    @Override
+    public void propose(Batch batch, Consumer<Outcome> answer) {
+        if (batch.commands().size() == 1
+                && batch.commands().get(0) instanceof Command.ReleaseConnection release
+                && !owners.remove(release.connection())) {
+            answer.accept(new Outcome.Committed(List.of()));
+        } else {
+            propose(UplinkCodec.PROPOSE, batch, outcomes -> answer.accept(outcomes.get(0)));
+        }
+    }
+
+    @Override
+    public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
+        propose(UplinkCodec.PROPOSE_EACH, batch, answer);
+    }
+
+    private void propose(byte kind, Batch batch, Consumer<List<Outcome>> answer) {
+        whenConnected(
+                current -> send(kind, batch, current, answer),
+                () -> answer.accept(List.of(new Outcome.NoQuorum("this router cannot reach a node with quorum"))));
+    }
+
+    private void whenConnected(Consumer<ConnectionLease> send, Runnable giveUp) {
+        if (lease != null) {
+            send.accept(lease);
+            return;
+        }
+        Waiting one = new Waiting(send, giveUp);
+        waiting.add(one);
+        loop.schedule(
+                () -> {
+                    if (waiting.remove(one)) {
+                        one.giveUp.run();
+                    }
+                },
+                RECONNECT_MILLIS);
+    }
+
+    private void send(byte kind, Batch batch, ConnectionLease current, Consumer<List<Outcome>> answer) {
+        ByteBuf content = Unpooled.buffer();
+        try {
+            Wire.writeString(content, batch.user());
+            UplinkCodec.writeCommands(
+                    content.writeBoolean(batch.awaited()),
+                    batch.commands().stream().map(current::toNode).toList());
+        } catch (AmqpException e) {
+            answer.accept(List.of(new Outcome.Refused(0, e)));
+            return;
+        }
+        if (content.readableBytes() > UplinkCodec.MAX_BYTES / 2) {
+            answer.accept(List.of(new Outcome.TooLarge(content.readableBytes(), UplinkCodec.MAX_BYTES / 2)));
+            return;
+        }
+        for (Command command : batch.commands()) {
+            if (command instanceof Command.DeclareQueue queue && queue.exclusive()) {
+                owners.add(queue.connection());
+            }
+        }
+        Objects.requireNonNull(uplink)
+                .request(
+                        kind,
+                        content,
+                        in -> Wire.readList(in, UplinkCodec::readOutcome),
+                        answer,
+                        reason ->
+                                answer.accept(List.of(new Outcome.Unknown("this router lost its link to " + reason))));
+    }
+
+    @Override
+    public void awaitOthers(Consumer<List<String>> behind) {
+        Runnable giveUp = () -> behind.accept(List.of("a node that this router cannot reach"));
+        whenConnected(
+                current -> Objects.requireNonNull(uplink)
+                        .request(
+                                UplinkCodec.AWAIT_NODES,
+                                Unpooled.EMPTY_BUFFER,
+                                in -> Wire.readList(in, Wire::readString),
+                                behind,
+                                reason -> giveUp.run()),
+                giveUp);
+    }
+}

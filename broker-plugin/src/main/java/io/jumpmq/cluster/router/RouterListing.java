@@ -1,0 +1,144 @@
+package io.jumpmq.cluster.router;
+
+import io.jumpmq.broker.Routers;
+import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.RouterState;
+import io.jumpmq.broker.cluster.RouterState.Health;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Rpc;
+import io.jumpmq.cluster.link.Wire;
+import io.jumpmq.gossip.Member;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists the routers for operators. Their states come from gossip. Their log indexes come from the nodes that hold their
+ * uplinks: if each router gossiped its own, one change would cause a thousand broadcasts.
+ */
+final class RouterListing {
+    private static final long ASK_MILLIS = 1_000;
+
+    /** @param isFresh whether the router has reported within the last seconds */
+    record Report(Member router, long appliedIndex, boolean isFresh) {
+        static void write(ByteBuf out, Report report) {
+            UplinkCodec.writeMember(out, report.router);
+            out.writeLong(report.appliedIndex).writeBoolean(report.isFresh);
+        }
+
+        static Report read(ByteBuf in) {
+            return new Report(UplinkCodec.readMember(in), in.readLong(), in.readBoolean());
+        }
+
+        Report and(Report other) {
+            return new Report(router, Math.max(appliedIndex, other.appliedIndex), isFresh || other.isFresh);
+        }
+    }
+
+    private final Loop loop;
+    private final GossipEndpoint endpoint;
+    private final Cluster cluster;
+    private final Rpc rpc;
+    private final Supplier<List<Report>> ownReports;
+
+    RouterListing(Loop loop, GossipEndpoint endpoint, Cluster cluster, Rpc rpc, Supplier<List<Report>> ownReports) {
+        this.loop = loop;
+        this.endpoint = endpoint;
+        this.cluster = cluster;
+        this.rpc = rpc;
+        this.ownReports = ownReports;
+    }
+
+    /** Any thread. */
+    CompletableFuture<List<RouterState>> list() {
+        long index = cluster.appliedIndex();
+        List<CompletableFuture<List<Report>>> answers = cluster.members().stream()
+                .filter(node -> node.isReachable() && !node.member().id().equals(cluster.self()))
+                .map(node -> ask(node.member().id()))
+                .toList();
+        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+                .thenApplyAsync(
+                        done -> states(
+                                Stream.concat(
+                                                ownReports.get().stream(),
+                                                answers.stream().flatMap(answer -> answer.join().stream()))
+                                        .toList(),
+                                index),
+                        this::onLoop);
+    }
+
+    private void onLoop(Runnable task) {
+        loop.submit(Runnable::run, task);
+    }
+
+    private CompletableFuture<List<Report>> ask(NodeId node) {
+        return rpc.call(node, Rpc.Subject.ROUTERS, new byte[] {UplinkCodec.REPORTS})
+                .thenApply(answer -> Wire.readList(Unpooled.wrappedBuffer(answer), Report::read))
+                .exceptionally(failure -> List.of())
+                .completeOnTimeout(List.of(), ASK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private List<RouterState> states(List<Report> reports, long index) {
+        endpoint.learn(
+                reports.stream().filter(Report::isFresh).map(Report::router).toList());
+        Map<Long, Report> byRouter = new HashMap<>();
+        reports.forEach(report -> byRouter.merge(report.router.id(), report, Report::and));
+        List<RouterState> states = new ArrayList<>();
+        for (Member member : endpoint.gossip().members()) {
+            RouterIdentity router = RouterIdentity.of(member);
+            Report report = byRouter.getOrDefault(member.id(), new Report(member, 0, false));
+            if (router != null && member.state() != Member.State.LEFT) {
+                Health health = member.state() == Member.State.ALIVE
+                        ? Health.ALIVE
+                        : member.isUp() || report.isFresh ? Health.SUSPECT : Health.DOWN;
+                states.add(new RouterState(
+                        router.name(),
+                        health,
+                        member.region(),
+                        router.version(),
+                        member.address().toString(),
+                        report.appliedIndex,
+                        Math.max(0, index - report.appliedIndex)));
+            }
+        }
+        return withoutReplaced(states);
+    }
+
+    /** A router that has restarted at another address is a new member, and its old record is of no interest. */
+    private static List<RouterState> withoutReplaced(List<RouterState> states) {
+        Set<String> running = states.stream()
+                .filter(state -> state.health() != Health.DOWN)
+                .map(RouterState::name)
+                .collect(Collectors.toSet());
+        return states.stream()
+                .filter(state -> state.health() != Health.DOWN || !running.contains(state.name()))
+                .sorted(Comparator.comparing(RouterState::name).thenComparing(RouterState::address))
+                .toList();
+    }
+
+    /** Any thread; null if the catalog's loop is too busy to answer. */
+    Routers.@Nullable Figures figures() {
+        return CompletableFuture.supplyAsync(this::count, this::onLoop)
+                .completeOnTimeout(null, ASK_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    private Routers.Figures count() {
+        Map<Health, Integer> routers = new EnumMap<>(Health.class);
+        states(ownReports.get(), 0).forEach(state -> routers.merge(state.health(), 1, Integer::sum));
+        return new Routers.Figures(routers, endpoint.gossip().backlog(), endpoint.counters());
+    }
+}

@@ -1,0 +1,149 @@
+package io.jumpmq.cluster.router;
+
+import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ChangeCodec;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.CommandCodec;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Wire;
+import io.jumpmq.gossip.Address;
+import io.jumpmq.gossip.Member;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The messages between a router and a node. On an uplink, a request is its id, its kind, the router's log index and its
+ * content. A response is the id, the entries or the snapshot that the router lacks, and its content.
+ */
+final class UplinkCodec {
+    /** Below what a lane may have unsent. It limits the size of the catalog's snapshot. */
+    static final int MAX_BYTES = 60 << 20;
+
+    /** Over {@link Rpc}: answered with the cluster's id and its members. */
+    static final byte INTRODUCE = 1;
+
+    /** Over {@link Rpc}: answered with the reports of the routers whose uplink the node has, or had. */
+    static final byte REPORTS = 2;
+
+    /** The router's gossip record; answered with its connection lease and all gossip records. */
+    static final byte HELLO = 3;
+
+    /** Answered with the states of the nodes. */
+    static final byte SYNC = 4;
+
+    /** Commands that take effect together; answered with one outcome. */
+    static final byte PROPOSE = 5;
+
+    /** Commands that take effect one by one; answered with their outcomes. */
+    static final byte PROPOSE_EACH = 6;
+
+    /** Answered with the names of the nodes that have not applied the log in time. */
+    static final byte AWAIT_NODES = 7;
+
+    private static final byte COMMITTED = 1;
+    private static final byte REFUSED = 2;
+    private static final byte NO_QUORUM = 3;
+    private static final byte UNKNOWN = 4;
+
+    private UplinkCodec() {}
+
+    static void writeChanges(ByteBuf out, List<Change> changes) {
+        Wire.writeList(out, changes, (to, change) -> Wire.writeBytes(to, ChangeCodec.encode(change)));
+    }
+
+    static List<Change> readChanges(ByteBuf in) {
+        return Wire.readList(in, from -> known(ChangeCodec.decode(ByteBuffer.wrap(Wire.readBytes(from)))));
+    }
+
+    static void writeCommands(ByteBuf out, List<Command> commands) {
+        Wire.writeList(out, commands, (to, command) -> Wire.writeBytes(to, CommandCodec.encode(command)));
+    }
+
+    static List<Command> readCommands(ByteBuf in) {
+        return Wire.readList(in, from -> known(CommandCodec.decode(ByteBuffer.wrap(Wire.readBytes(from)))));
+    }
+
+    private static <T> T known(@Nullable T decoded) {
+        if (decoded == null) {
+            throw new IllegalArgumentException("unknown catalog record: run the same release on routers and nodes");
+        }
+        return decoded;
+    }
+
+    static void writeOutcome(ByteBuf out, Outcome outcome) {
+        AmqpException failure = outcome.failure();
+        if (failure == null) {
+            writeChanges(out.writeByte(COMMITTED), outcome.changes());
+        } else if (outcome instanceof Outcome.NoQuorum none) {
+            Wire.writeString(out.writeByte(NO_QUORUM), none.why());
+        } else if (outcome instanceof Outcome.Unknown unknown) {
+            Wire.writeString(out.writeByte(UNKNOWN), unknown.why());
+        } else {
+            out.writeByte(REFUSED).writeInt(outcome instanceof Outcome.Refused refused ? refused.index() : -1);
+            Wire.writeString(out, failure.reply().name());
+            Wire.writeString(out, String.valueOf(failure.getMessage()));
+        }
+    }
+
+    static Outcome readOutcome(ByteBuf in) {
+        return switch (in.readByte()) {
+            case COMMITTED -> new Outcome.Committed(readChanges(in));
+            case NO_QUORUM -> new Outcome.NoQuorum(Wire.readString(in));
+            case UNKNOWN -> new Outcome.Unknown(Wire.readString(in));
+            case REFUSED ->
+                new Outcome.Refused(
+                        in.readInt(), new AmqpException(ReplyCode.valueOf(Wire.readString(in)), Wire.readString(in)));
+            default -> throw new IllegalArgumentException("unknown outcome");
+        };
+    }
+
+    static void writeMember(ByteBuf out, Member member) {
+        out.writeLong(member.id()).writeLong(member.generation()).writeLong(member.incarnation());
+        Wire.writeString(out, member.state().name());
+        Wire.writeString(out, member.address().host());
+        Wire.writeString(out.writeInt(member.address().port()), member.region());
+        Wire.writeString(out, member.metadata());
+    }
+
+    static Member readMember(ByteBuf in) {
+        return new Member(
+                in.readLong(),
+                in.readLong(),
+                in.readLong(),
+                Member.State.valueOf(Wire.readString(in)),
+                new Address(Wire.readString(in), in.readInt()),
+                Wire.readString(in),
+                Wire.readString(in));
+    }
+
+    static void writeNode(ByteBuf out, MemberState node) {
+        Wire.writeString(
+                Wire.writeUuid(out, node.member().id().value()), node.member().name());
+        Wire.writeString(out, node.member().host());
+        Wire.writeString(out.writeInt(node.member().port()), node.member().version());
+        Wire.writeString(out, node.role().name());
+        out.writeBoolean(node.isReachable()).writeLong(node.appliedIndex());
+        Wire.writeList(out, node.alarms(), Wire::writeString);
+    }
+
+    static MemberState readNode(ByteBuf in) {
+        return new MemberState(
+                new io.jumpmq.broker.cluster.Member(
+                        NodeId.of(in.readLong(), in.readLong()),
+                        Wire.readString(in),
+                        Wire.readString(in),
+                        in.readInt(),
+                        Wire.readString(in)),
+                MemberState.Role.valueOf(Wire.readString(in)),
+                in.readBoolean(),
+                null,
+                in.readLong(),
+                Wire.readList(in, Wire::readString));
+    }
+}

@@ -1,0 +1,141 @@
+package io.jumpmq.cluster.router;
+
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.RefusedCommandException;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.cluster.link.Fragments;
+import io.jumpmq.cluster.link.Lane;
+import io.jumpmq.cluster.link.LaneHandler;
+import io.jumpmq.cluster.link.Wire;
+import io.jumpmq.gossip.Member;
+import io.jumpmq.value.AmqpException;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A node's end of one router's {@link Uplink}. It runs the router's commands as it runs those of its own clients. */
+final class UplinkHost implements LaneHandler {
+    private final RouterHost host;
+    private final Broker broker;
+    private final CatalogFeed feed;
+    private final Loop loop;
+    private final long lease;
+    private final Fragments fragments = new Fragments(UplinkCodec.MAX_BYTES);
+    private @Nullable Lane lane;
+    private @Nullable Member router;
+
+    /** The router has the log up to here once it has read all responses. */
+    private long sentIndex;
+
+    UplinkHost(RouterHost host, Broker broker, CatalogFeed feed, long lease) {
+        this.host = host;
+        this.broker = broker;
+        this.feed = feed;
+        this.loop = broker.commands().loop();
+        this.lease = lease;
+    }
+
+    @Override
+    public void opened(Lane opened) {
+        lane = opened;
+    }
+
+    @Override
+    public void received(ByteBuf fragment) {
+        ByteBuf in = fragments.receive(fragment);
+        if (in == null) {
+            return;
+        }
+        long id = in.readLong();
+        byte kind = in.readByte();
+        long routerIndex = in.readLong();
+        sentIndex = kind == UplinkCodec.SYNC ? routerIndex : Math.max(sentIndex, routerIndex);
+        switch (kind) {
+            case UplinkCodec.HELLO -> {
+                router = UplinkCodec.readMember(in);
+                host.endpoint().learn(List.of(router));
+                respond(
+                        id,
+                        out -> Wire.writeList(
+                                out.writeLong(lease), host.endpoint().gossip().members(), UplinkCodec::writeMember));
+            }
+            case UplinkCodec.SYNC ->
+                respond(id, out -> Wire.writeList(out, host.cluster().members(), UplinkCodec::writeNode));
+            case UplinkCodec.PROPOSE, UplinkCodec.PROPOSE_EACH ->
+                propose(
+                        id,
+                        kind == UplinkCodec.PROPOSE_EACH,
+                        Wire.readString(in),
+                        in.readBoolean(),
+                        UplinkCodec.readCommands(in));
+            case UplinkCodec.AWAIT_NODES ->
+                host.awaitNodes(behind -> respond(id, out -> Wire.writeList(out, behind, Wire::writeString)));
+            default -> throw new IllegalArgumentException("unknown request " + kind + ": upgrade this node");
+        }
+        if (router != null) {
+            host.reported(router, routerIndex);
+        }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The router receives the outcome.
+    private void propose(long id, boolean isEach, String user, boolean awaited, List<Command> commands) {
+        Receiver<List<Outcome>> answer =
+                outcomes -> respond(id, out -> Wire.writeList(out, outcomes, UplinkCodec::writeOutcome));
+        if (isEach) {
+            broker.commands().submitEach(loop, commands, user, awaited, answer);
+        } else if (commands.size() == 1) {
+            broker.commands().submit(loop, commands.get(0), user, awaited, outcome -> answer.receive(List.of(outcome)));
+        } else {
+            broker.commands()
+                    .administer(commands, user)
+                    .whenComplete((changes, failure) -> loop.submit(
+                            answer, List.of(failure == null ? new Outcome.Committed(changes) : refusal(failure))));
+        }
+    }
+
+    private static Outcome refusal(Throwable failure) {
+        return failure instanceof RefusedCommandException refused
+                ? new Outcome.Refused(refused.index(), refused.reason())
+                : new Outcome.Refused(-1, (AmqpException) failure);
+    }
+
+    /** A node without a leader may be missing entries, so it sends the router to another. */
+    private void respond(long id, Consumer<ByteBuf> content) {
+        if (lane == null) {
+            return;
+        } else if (broker.commands().isCutOff() || !feed.isWhole()) {
+            close("the node has no quorum, or is still starting");
+            return;
+        }
+        ByteBuf out = Fragments.newMessage().writeLong(id);
+        feed.writeSince(out, sentIndex, broker.commands()::snapshot);
+        sentIndex = Math.max(sentIndex, feed.index());
+        content.accept(out);
+        if (out.readableBytes() > UplinkCodec.MAX_BYTES) {
+            close("the catalog exceeds the " + UplinkCodec.MAX_BYTES + " bytes that a router can load");
+        } else {
+            Fragments.send(lane, out);
+        }
+    }
+
+    /** Any thread. */
+    void closeSoon(String reason) {
+        loop.submit(this::close, reason);
+    }
+
+    private void close(String reason) {
+        if (lane != null) {
+            lane.close(reason);
+        }
+    }
+
+    @Override
+    public void closed(String reason) {
+        lane = null;
+        host.closed(lease);
+    }
+}
