@@ -17,11 +17,13 @@ import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.runtime.QueueRegistry;
+import io.jumpmq.broker.runtime.ReplicationStatus;
 import io.jumpmq.cluster.failover.FailoverQueue;
 import io.jumpmq.cluster.failover.Origins;
 import io.jumpmq.cluster.failover.Route;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.Links;
+import io.jumpmq.cluster.replication.Replicas;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
 import java.util.List;
@@ -51,7 +53,7 @@ public final class ClusterQueues implements QueuePlacement {
     private volatile @Nullable Parts parts;
 
     /** What needs the parts of the node, which is built after its placement. */
-    private record Parts(Loop catalogLoop, Origins origins) {}
+    private record Parts(Loop catalogLoop, Replicas replicas, Origins origins) {}
 
     /**
      * Those that a node sees.
@@ -96,11 +98,24 @@ public final class ClusterQueues implements QueuePlacement {
 
     @Override
     public void attach(QueueContext node) {
-        parts = new Parts(node.commands().loop(), new Origins(self, loops, node.memory(), drops));
+        parts = new Parts(
+                node.commands().loop(),
+                new Replicas(node, formats, links),
+                new Origins(self, loops, node.memory(), drops));
     }
 
     private Parts parts() {
         return Objects.requireNonNull(parts, "the broker has not attached its placement");
+    }
+
+    /** This node's replicas, once the broker exists. */
+    public Replicas replicas() {
+        return parts().replicas;
+    }
+
+    @Override
+    public ReplicationStatus replication() {
+        return replicas();
     }
 
     @Override
@@ -110,12 +125,7 @@ public final class ClusterQueues implements QueuePlacement {
 
     @Override
     public QueuePort place(QueueRecord queue, QueueRegistry here) {
-        QueueSite site = queue.site();
-        if (queue.isRecoverable()
-                ? site.node().node().equals(self.node())
-                : site.node().equals(self)) {
-            here.run(queue);
-        }
+        replicas().update(queue);
         FailoverQueue port = new FailoverQueue(queue, route(queue, here, null), parts().origins);
         connect(queue, port, nodes(port.route()));
         return port;
@@ -123,7 +133,7 @@ public final class ClusterQueues implements QueuePlacement {
 
     @Override
     public void changed(QueueRecord queue, QueueRegistry here) {
-
+        replicas().update(queue);
         FailoverQueue port = (FailoverQueue) queue.port();
         Route before = port.route();
         Route next = route(queue, here, before.leadsTo(queue.site()) ? before : null);
@@ -136,11 +146,7 @@ public final class ClusterQueues implements QueuePlacement {
 
     @Override
     public void deleted(QueueRecord queue, QueueRegistry here) {
-        LeaderPort leader = here.localQueue(queue.site().id());
-        if (leader != null) {
-            here.remove(queue.site().id());
-            leader.deleted(parts().catalogLoop);
-        }
+        replicas().deleted(queue);
         FailoverQueue port = (FailoverQueue) queue.port();
         port.deleted(parts().catalogLoop);
         closeRemote(port.route());

@@ -1,0 +1,172 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.LogListener.Loaded;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.LogListener.Unreadable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * Makes a follower equal to its leader while the queue keeps serving: deletes what the leader lacks, then sends what the follower
+ * lacks from the leader's store, lowest position first.
+ *
+ * <p>The store answers as of the moment that it was asked. So while a request is in flight, the queue's new records are held
+ * back, and sent after the answer.
+ */
+final class CatchUp {
+    static final int READ_BYTES = 256 << 10;
+    private static final int READ_MESSAGES = 1_024;
+
+    private final Leadership leadership;
+    private final FollowerSession follower;
+    private Roaring64NavigableMap missing = new Roaring64NavigableMap();
+
+    /** The follower lacks all positions from here on, beside the missing ones. */
+    private long tail;
+
+    /** The follower has been sent all positions below this one. */
+    private long cursor;
+
+    private long highest = -1;
+    private @Nullable List<Runnable> held;
+
+    /** Any thread may read. */
+    private long bytesLeft;
+
+    CatchUp(Leadership leadership, FollowerSession follower) {
+        this.leadership = leadership;
+        this.follower = follower;
+    }
+
+    /** Begins with a follower whose replica may differ in any way. */
+    void compareWith(Inventory theirs) {
+        held = new ArrayList<>();
+        leadership.localLog().inventory(own -> {
+            if (follower.isCatchingUpBy(this)) {
+                apply(Difference.of(own, theirs), own);
+            }
+        });
+    }
+
+    private void apply(Difference difference, Inventory own) {
+        List<Runnable> records = release();
+        difference.surplus().forEach(range -> follower.deleteRange(range.first(), range.last()));
+        difference.states().forEach(follower::setState);
+        missing = difference.missing();
+        if (!missing.isEmpty()) {
+            highest = missing.last();
+            bytesLeft = own.bytes() / own.live().getLongCardinality() * missing.getLongCardinality();
+        }
+        tail = own.live().isEmpty() ? 0 : own.live().last() + 1;
+        proceed(missing.isEmpty(), records);
+    }
+
+    /** Begins with a follower that has been sent all that is below a position. */
+    void resumeAt(long position) {
+        tail = position;
+        cursor = position;
+        follower.lane().catchUp().add(this);
+    }
+
+    boolean isHolding() {
+        return held != null;
+    }
+
+    void hold(Runnable record) {
+        Objects.requireNonNull(held).add(record);
+    }
+
+    private List<Runnable> release() {
+        List<Runnable> records = Objects.requireNonNull(held);
+        held = null;
+        return records;
+    }
+
+    /** The queue stores a message. It is sent now only if no later read will find it. */
+    void put(Stored message) {
+        if (held != null) {
+            held.add(() -> follower.put(message));
+        } else if (isLacking(message.position())) {
+            highest = Math.max(highest, message.position());
+            bytesLeft += message.message().bodyBytes();
+        } else {
+            follower.send(message);
+        }
+    }
+
+    private boolean isLacking(long position) {
+        return position >= cursor && (position >= tail || missing.contains(position));
+    }
+
+    boolean isOver() {
+        return !follower.isCatchingUpBy(this);
+    }
+
+    /** Whether confirms wait for it. */
+    boolean isUrgent() {
+        return follower.isAwaited() || leadership.needsFollowers();
+    }
+
+    long bytesLeft() {
+        return Math.max(0, bytesLeft);
+    }
+
+    /** Reads and sends the next messages, and reports how many bytes it sent. */
+    void step(LongConsumer done) {
+        long rank = cursor == 0 ? 0 : missing.rankLong(cursor - 1);
+        long from = rank < missing.getLongCardinality() ? missing.select(rank) : Math.max(cursor, tail);
+        long end = highest;
+        held = new ArrayList<>();
+        leadership
+                .localLog()
+                .read(from, READ_MESSAGES, READ_BYTES, loaded -> done.accept(isOver() ? 0 : send(loaded, end)));
+    }
+
+    /** @param end the highest position at the time of the read */
+    private long send(Loaded loaded, long end) {
+        long damaged = loaded.unreadable().stream()
+                .mapToLong(Unreadable::position)
+                .filter(this::isLacking)
+                .min()
+                .orElse(Long.MAX_VALUE);
+        long bytes = 0;
+        for (Stored message : loaded.messages()) {
+            if (message.position() < damaged && isLacking(message.position())) {
+                bytes += follower.send(message);
+                bytesLeft -= message.message().bodyBytes();
+            }
+        }
+        List<Runnable> records = release();
+        if (damaged != Long.MAX_VALUE) {
+            cursor = damaged;
+            leadership.healing().heal(List.of(damaged), healed -> {
+                cursor = healed.isEmpty() ? damaged + 1 : damaged;
+                follower.lane().catchUp().add(this);
+            });
+            records.forEach(Runnable::run);
+            return bytes;
+        }
+        loaded.messages().forEach(message -> cursor = Math.max(cursor, message.position() + 1));
+        loaded.unreadable().forEach(message -> cursor = Math.max(cursor, message.position() + 1));
+        proceed(
+                cursor > end
+                        || (loaded.messages().isEmpty() && loaded.unreadable().isEmpty()),
+                records);
+        return bytes;
+    }
+
+    private void proceed(boolean isComplete, List<Runnable> records) {
+        if (isComplete) {
+            follower.caughtUp();
+        }
+        records.forEach(Runnable::run);
+        if (!isComplete) {
+            follower.lane().catchUp().add(this);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package io.jumpmq.cluster.replication;
+
+import java.util.ArrayDeque;
+
+/** Shares a lane among the replicas that catch up. Little of their data is in flight, so that it hardly delays new records. */
+final class CatchUpQueue {
+    private static final int WINDOW_BYTES = 1 << 20;
+    private static final int MAX_READS = 4;
+
+    /** @param offset how much the lane had sent after these bytes */
+    private record Sent(long offset, long bytes) {}
+
+    private final ReplicaLoop shared;
+    private final LeaderLane lane;
+    private final ArrayDeque<CatchUp> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
+    private long inFlightBytes;
+    private int reads;
+    private boolean isPaused;
+
+    CatchUpQueue(ReplicaLoop shared, LeaderLane lane) {
+        this.shared = shared;
+        this.lane = lane;
+    }
+
+    /** Gives a replica one more step. */
+    void add(CatchUp catchUp) {
+        if (catchUp.isUrgent()) {
+            waiting.addFirst(catchUp);
+        } else {
+            waiting.addLast(catchUp);
+        }
+        shared.loop.send(shared.loop, CatchUpQueue::advance, this);
+    }
+
+    void flushed(long offset) {
+        while (!inFlight.isEmpty() && inFlight.element().offset <= offset) {
+            inFlightBytes -= inFlight.remove().bytes;
+        }
+        advance();
+    }
+
+    void advance() {
+        while (!waiting.isEmpty() && reads < MAX_READS && inFlightBytes < WINDOW_BYTES) {
+            CatchUp next = waiting.element();
+            if (!next.isOver() && (!lane.hasRoom() || (!next.isUrgent() && mustPause()))) {
+                return;
+            }
+            waiting.remove();
+            if (!next.isOver()) {
+                reads++;
+                next.step(this::sent);
+            }
+        }
+    }
+
+    private boolean mustPause() {
+        long delay = shared.catchUpRate.delayMillis(shared.loop.nowMillis());
+        if (delay > 0 && !isPaused) {
+            isPaused = true;
+            shared.loop.schedule(
+                    () -> {
+                        isPaused = false;
+                        advance();
+                    },
+                    delay);
+        }
+        return delay > 0;
+    }
+
+    private void sent(long bytes) {
+        reads--;
+        if (bytes > 0) {
+            shared.catchUpRate.sent(bytes, shared.loop.nowMillis());
+            inFlight.add(new Sent(lane.requestFlush(), bytes));
+            inFlightBytes += bytes;
+        }
+        advance();
+    }
+}

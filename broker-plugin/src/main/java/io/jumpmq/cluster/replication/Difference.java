@@ -1,0 +1,75 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.queue.Inventory;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.roaringbitmap.longlong.LongIterator;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * What makes a follower's replica equal to the leader's.
+ *
+ * @param surplus ranges to delete, the highest first. In this order, a crash leaves no publish whose predecessors were lost
+ * @param states the states to set, by position
+ * @param missing the positions of messages to send
+ */
+record Difference(List<Range> surplus, Map<Long, Integer> states, Roaring64NavigableMap missing) {
+    record Range(long first, long last) {}
+
+    /** Damage on the leader deletes nothing on the follower. */
+    static Difference of(Inventory leader, Inventory follower) {
+        Roaring64NavigableMap kept = union(leader.live(), leader.damaged());
+        Roaring64NavigableMap surplus = union(follower.live(), follower.damaged());
+        surplus.andNot(kept);
+
+        // An inventory does not say how a message was annotated, so each annotated one counts as different.
+        Roaring64NavigableMap equal = union(follower.live());
+        equal.andNot(union(leader.annotated(), follower.annotated()));
+        Roaring64NavigableMap missing = union(leader.live());
+        missing.andNot(equal);
+
+        Map<Long, Integer> states = new HashMap<>();
+        for (Inventory either : List.of(leader, follower)) {
+            for (long position : either.states().keySet()) {
+                int wanted = leader.states().getOrDefault(position, 0);
+                if (wanted != follower.states().getOrDefault(position, 0)
+                        && leader.live().contains(position)
+                        && equal.contains(position)) {
+                    states.put(position, wanted);
+                }
+            }
+        }
+        return new Difference(ranges(surplus, kept), states, missing);
+    }
+
+    /** The fewest ranges that cover all surplus positions and no kept one. */
+    private static List<Range> ranges(Roaring64NavigableMap surplus, Roaring64NavigableMap kept) {
+        List<Range> ranges = new ArrayList<>();
+        LongIterator positions = surplus.getReverseLongIterator();
+        if (!positions.hasNext()) {
+            return ranges;
+        }
+        long last = positions.next();
+        long first = last;
+        while (positions.hasNext()) {
+            long next = positions.next();
+            if (next != first - 1 && kept.rankLong(next) != kept.rankLong(first)) {
+                ranges.add(new Range(first, last));
+                last = next;
+            }
+            first = next;
+        }
+        ranges.add(new Range(first, last));
+        return ranges;
+    }
+
+    private static Roaring64NavigableMap union(Roaring64NavigableMap... parts) {
+        Roaring64NavigableMap all = new Roaring64NavigableMap();
+        for (Roaring64NavigableMap part : parts) {
+            all.or(part);
+        }
+        return all;
+    }
+}

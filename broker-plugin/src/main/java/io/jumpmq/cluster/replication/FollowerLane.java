@@ -1,0 +1,214 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.LogListener.Loaded;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.ReplicaLog;
+import io.jumpmq.cluster.link.BatchReader;
+import io.jumpmq.cluster.link.BatchWriter;
+import io.jumpmq.cluster.link.Lane;
+import io.jumpmq.cluster.link.LaneHandler;
+import io.jumpmq.cluster.link.MessageReader;
+import io.jumpmq.cluster.link.MessageWriter;
+import io.netty.buffer.ByteBuf;
+import io.netty.util.collection.IntObjectHashMap;
+import io.netty.util.collection.IntObjectMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The follower's end of a {@link LeaderLane}: writes the records to the replicas' logs, and reports what is flushed. */
+final class FollowerLane implements LaneHandler {
+    private static final long FULL_POLL_MILLIS = 250;
+
+    /** A leader's session for one queue. It is accepted once this node's catalog says the same as the leader's. */
+    final class Session {
+        private final int id;
+        private final long queue;
+        private final long epoch;
+        private final Replica replica;
+        private @Nullable ReplicaLog log;
+
+        Session(int id, ByteBuf in) {
+            this.id = id;
+            this.queue = in.readLong();
+            this.epoch = in.readLong();
+            this.replica = new Replica(shared.node.incarnation().node(), in.readLong(), in.readInt());
+        }
+
+        /** Rules 6 and 8: a replica takes records only from the leader of its epoch, and for its generation. */
+        boolean matches(ReplicaSet set) {
+            return set.epoch() == epoch
+                    && set.leader().equals(leader)
+                    && set.replicas().contains(replica);
+        }
+
+        /** The leader hears of the end before any later flush, which would not cover the records that are ignored now. */
+        void end() {
+            if (sessions.remove(id) != null) {
+                Protocol.begin(out, Protocol.Response.ENDED, id);
+                out.end();
+            }
+        }
+    }
+
+    private final ReplicaLoop shared;
+    private final Incarnation leader;
+    private final BatchWriter out;
+    private final BatchReader batches;
+    private final MessageReader reader;
+    private final MessageWriter writer = new MessageWriter();
+    private final IntObjectMap<Session> sessions = new IntObjectHashMap<>();
+
+    /** The sessions that are not accepted yet, by queue id. */
+    private final Map<Long, Session> waiting = new HashMap<>();
+
+    private boolean isFull;
+    private boolean isClosed;
+
+    FollowerLane(ReplicaLoop shared, Incarnation leader) {
+        this.shared = shared;
+        this.leader = leader;
+        this.out = new BatchWriter(shared.loop, true, writer::endTurn);
+        this.batches = new BatchReader(shared.node.incarnation(), true);
+        this.reader = new MessageReader(shared.formats);
+    }
+
+    @Override
+    public void opened(Lane lane) {
+        shared.incoming.add(this);
+        out.open(lane);
+        Protocol.begin(out, Protocol.Response.HELLO, 0)
+                .writeInt(shared.node.loops().size());
+        out.end();
+        reportIfFull();
+    }
+
+    @Override
+    public void writable() {
+        out.goOn();
+    }
+
+    @Override
+    public void closed(String reason) {
+        isClosed = true;
+        shared.incoming.remove(this);
+        sessions.clear();
+        waiting.clear();
+        out.close();
+    }
+
+    @Override
+    public void received(ByteBuf fragment) {
+        ByteBuf in = batches.receive(fragment);
+        while (in.isReadable()) {
+            Protocol.Request type = Protocol.readRequest(in);
+            int id = in.readInt();
+            switch (type) {
+                case BEGIN -> begin(new Session(id, in));
+                case END -> end(id);
+                case MARK -> flush(in.readLong());
+                default -> write(type, id, in);
+            }
+        }
+    }
+
+    private void begin(Session session) {
+        sessions.put(session.id, session);
+        waiting.put(session.queue, session);
+        LocalReplica replica = shared.replicas.get(session.queue);
+        if (replica != null) {
+            offer(replica);
+        }
+    }
+
+    private void end(int id) {
+        Session session = sessions.remove(id);
+        if (session != null) {
+            waiting.remove(session.queue, session);
+        }
+    }
+
+    /** Accepts the session that waits for this replica, if the replica may follow it. */
+    void offer(LocalReplica replica) {
+        Session session = waiting.get(replica.queue().id());
+        if (session == null || !replica.follow(session)) {
+            return;
+        }
+        waiting.remove(session.queue);
+        session.log = replica.log();
+        replica.log().inventory(inventory -> {
+            if (sessions.containsKey(session.id)) {
+                Protocol.write(Protocol.begin(out, Protocol.Response.INVENTORY, session.id), inventory);
+                out.end();
+            }
+        });
+    }
+
+    /** Reads a record in any case, and applies it if its session is still open. */
+    private void write(Protocol.Request type, int id, ByteBuf in) {
+        Session session = sessions.get(id);
+        ReplicaLog log = session == null ? null : session.log;
+        if (type == Protocol.Request.PUT || type == Protocol.Request.REPLACE) {
+            Stored message = Protocol.readStored(in, reader);
+            if (log != null && type == Protocol.Request.PUT) {
+                log.put(message);
+            } else if (log != null) {
+                log.replace(message);
+            }
+            return;
+        }
+        long position = in.readLong();
+        long value = type == Protocol.Request.DELETE || type == Protocol.Request.FETCH ? 0 : in.readLong();
+        if (log == null) {
+            return;
+        }
+        switch (type) {
+            case DELETE -> log.delete(position);
+            case DELETE_RANGE -> log.deleteAll(position, value);
+            case STATE -> log.setState(position, Inventory.count((int) value), Inventory.death((int) value));
+            default -> log.read(position, 1, 1, loaded -> answerFetch(id, position, loaded));
+        }
+    }
+
+    private void answerFetch(int id, long position, Loaded loaded) {
+        List<Stored> found = loaded.messages().stream()
+                .filter(message -> message.position() == position)
+                .toList();
+        ByteBuf record = Protocol.begin(out, Protocol.Response.FETCHED, id);
+        record.writeLong(position).writeBoolean(!found.isEmpty());
+        found.forEach(message -> Protocol.write(record, message, writer));
+        out.end();
+    }
+
+    private void flush(long offset) {
+        shared.node.store().whenFlushed(shared.loop, () -> {
+            Protocol.begin(out, Protocol.Response.HAVE, 0).writeLong(offset);
+            out.end();
+        });
+        reportIfFull();
+    }
+
+    private void reportIfFull() {
+        if (!isFull) {
+            pollDisk();
+        }
+    }
+
+    /** A full follower gets no more marks, so it has to find out by itself when space is free again. */
+    private void pollDisk() {
+        if (isFull != (shared.node.store().congestion() == Congestion.DISK)) {
+            isFull = !isFull;
+            Protocol.begin(out, Protocol.Response.FULL, 0).writeBoolean(isFull);
+            out.end();
+        }
+        if (isFull && !isClosed) {
+            shared.loop.schedule(this::pollDisk, FULL_POLL_MILLIS);
+        }
+    }
+}

@@ -1,0 +1,273 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.runtime.ReplicationStatus;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A leader's view of one follower of one queue.
+ *
+ * <pre>
+ * disconnected -> catching up   the follower accepts the session with its inventory
+ * catching up  -> following     the follower has been sent all that it lacked
+ * following    -> catching up   no confirm waits for it, and it is full or far behind
+ * any          -> disconnected  the lane closes, or either end begins a new epoch
+ * </pre>
+ */
+final class FollowerSession {
+    private static final long NOT_BEHIND = Long.MIN_VALUE;
+
+    private final ReplicaLoop shared;
+    private final Leadership leadership;
+    private final Replica replica;
+    private volatile LeaderLane lane;
+
+    /** On the lane; 0: no session is open. */
+    private int id;
+
+    private volatile ReplicationStatus.State state = ReplicationStatus.State.DISCONNECTED;
+    private volatile @Nullable CatchUp catchUp;
+    private volatile boolean isAwaited;
+
+    /** The last mark that it has flushed since it began to follow; 0: none (rule 7). */
+    private long flushed;
+
+    /** The first mark that it was sent since it began to follow, and the last that there is. */
+    private long firstMark;
+
+    private long lastMark;
+
+    // For operators; any thread may read.
+    private long flushedBytes;
+    private long behindSinceNanos = NOT_BEHIND;
+
+    FollowerSession(ReplicaLoop shared, Leadership leadership, Replica replica) {
+        this.shared = shared;
+        this.leadership = leadership;
+        this.replica = replica;
+        this.flushedBytes = leadership.safety().bytes();
+        this.lane = shared.lane(replica.node(), shared.loop.index());
+    }
+
+    Replica replica() {
+        return replica;
+    }
+
+    NodeId node() {
+        return replica.node();
+    }
+
+    LeaderLane lane() {
+        return lane;
+    }
+
+    long flushed() {
+        return flushed;
+    }
+
+    /** Whether records are safe only once it has flushed them. Any thread. */
+    boolean isAwaited() {
+        return isAwaited;
+    }
+
+    void await(boolean awaited) {
+        isAwaited = awaited;
+    }
+
+    boolean isAccepted() {
+        return state != ReplicationStatus.State.DISCONNECTED;
+    }
+
+    /** Whether it has flushed all up to a recent mark, and gets each new record. */
+    boolean isFollowing() {
+        return flushed > 0;
+    }
+
+    /** Any thread. */
+    boolean isBacklogged() {
+        return lane.isBacklogged();
+    }
+
+    /** The age of the oldest mark that it has not flushed; 0: there is none. */
+    long lagMillis() {
+        long since = behindSinceNanos;
+        return since == NOT_BEHIND ? 0 : (shared.loop.nanoTime() - since) / 1_000_000;
+    }
+
+    // The session.
+
+    void open() {
+        lane.add(this);
+    }
+
+    void close() {
+        end();
+        lane.remove(this);
+    }
+
+    /** Begins a session on an open lane, or changes to the lane that leads to the replica's loop. */
+    void begin() {
+        end();
+        int itsLoop = lane.loopOf(leadership.queueId());
+        if (!lane.leadsTo(itsLoop)) {
+            lane.remove(this);
+            lane = shared.lane(node(), itsLoop);
+            lane.add(this);
+            return;
+        }
+        id = lane.begin(this, leadership.queueId(), leadership.epoch(), replica);
+    }
+
+    private void end() {
+        if (id != 0) {
+            lane.end(id);
+        }
+        disconnected();
+    }
+
+    void disconnected() {
+        id = 0;
+        flushed = 0;
+        catchUp = null;
+        state = ReplicationStatus.State.DISCONNECTED;
+        leadership.healing().disconnected(this);
+    }
+
+    /** The lane has opened, closed or changed its mind about disk space. */
+    void laneChanged() {
+        leadership.review();
+    }
+
+    void accepted(Inventory inventory) {
+        CatchUp comparison = beginCatchUp();
+        comparison.compareWith(inventory);
+        leadership.review();
+    }
+
+    private CatchUp beginCatchUp() {
+        CatchUp begun = new CatchUp(leadership, this);
+        catchUp = begun;
+        flushed = 0;
+        state = ReplicationStatus.State.CATCHING_UP;
+        return begun;
+    }
+
+    boolean isCatchingUpBy(CatchUp which) {
+        return catchUp == which;
+    }
+
+    void caughtUp() {
+        catchUp = null;
+        state = ReplicationStatus.State.FOLLOWING;
+        firstMark = lastMark + 1;
+        leadership.safety().requestMark();
+    }
+
+    // Records.
+
+    void put(Stored message) {
+        if (state == ReplicationStatus.State.FOLLOWING && !isAwaited && !lane.hasRoom()) {
+            beginCatchUp().resumeAt(message.position());
+        }
+        CatchUp current = catchUp;
+        if (current == null) {
+            send(message);
+        } else {
+            current.put(message);
+        }
+    }
+
+    /** Sends a message at once, and returns the record's size. */
+    int send(Stored message) {
+        return isAccepted() ? lane.send(Protocol.Request.PUT, id, message) : 0;
+    }
+
+    void replace(Stored message) {
+        if (isHolding()) {
+            hold(() -> replace(message));
+        } else if (isAccepted()) {
+            lane.send(Protocol.Request.REPLACE, id, message);
+        }
+    }
+
+    void delete(long first, long last) {
+        if (isHolding()) {
+            hold(() -> delete(first, last));
+        } else if (isAccepted() && first == last) {
+            lane.send(Protocol.Request.DELETE, id, first);
+        } else if (isAccepted()) {
+            deleteRange(first, last);
+        }
+    }
+
+    /** Unlike single deletions, ranges reach the follower's disk in the order sent. */
+    void deleteRange(long first, long last) {
+        lane.send(Protocol.Request.DELETE_RANGE, id, first, last);
+    }
+
+    void setState(long position, int packed) {
+        if (isHolding()) {
+            hold(() -> setState(position, packed));
+        } else if (isAccepted()) {
+            lane.send(Protocol.Request.STATE, id, position, packed);
+        }
+    }
+
+    private boolean isHolding() {
+        CatchUp current = catchUp;
+        return current != null && current.isHolding();
+    }
+
+    private void hold(Runnable record) {
+        Objects.requireNonNull(catchUp).hold(record);
+    }
+
+    void fetch(long position) {
+        lane.send(Protocol.Request.FETCH, id, position);
+    }
+
+    void fetched(long position, @Nullable Stored message) {
+        leadership.healing().fetched(this, position, message);
+    }
+
+    // Flushes.
+
+    void mark(Safety.Mark mark) {
+        lastMark = mark.number();
+        if (behindSinceNanos == NOT_BEHIND) {
+            behindSinceNanos = mark.nanos();
+        }
+        if (state == ReplicationStatus.State.FOLLOWING) {
+            lane.mark(id, mark);
+        }
+    }
+
+    void flushed(Safety.Mark mark) {
+        if (state != ReplicationStatus.State.FOLLOWING || mark.number() < firstMark) {
+            return;
+        }
+        boolean isFirst = flushed == 0;
+        flushed = mark.number();
+        flushedBytes = mark.bytes();
+        behindSinceNanos = flushed == lastMark ? NOT_BEHIND : mark.nanos();
+        leadership.safety().advance();
+        if (isFirst) {
+            leadership.review();
+        }
+    }
+
+    /** Any thread. */
+    ReplicationStatus.Follower status() {
+        CatchUp current = catchUp;
+        return new ReplicationStatus.Follower(
+                node(),
+                state,
+                Math.max(0, leadership.safety().bytes() - flushedBytes),
+                lagMillis(),
+                current == null ? 0 : current.bytesLeft());
+    }
+}

@@ -1,0 +1,119 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.node.NodeId;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the lead to a follower that is in sync. When the catalog names a successor, the queue stops, all its records become
+ * safe, and then the leader proposes the new epoch. A leader with a slow disk proposes one without stopping first.
+ */
+final class HandOver {
+    /** If the records are not safe after this long, the queue runs again and tries later. */
+    private static final long TIMEOUT_MILLIS = 2_000;
+
+    private static final long RETRY_MILLIS = 5_000;
+
+    /** A leader is slow when a record that a follower has flushed is this old. */
+    private static final long SLOW_MILLIS = 2_000;
+
+    private static final class Attempt {
+        final NodeId successor;
+        final long seen;
+        final long deadlineMillis;
+        boolean isSafe;
+
+        /** The version for which the catalog may still accept a request; -1: none. */
+        long proposedFor = -1;
+
+        Attempt(NodeId successor, long seen, long deadlineMillis) {
+            this.successor = successor;
+            this.seen = seen;
+            this.deadlineMillis = deadlineMillis;
+        }
+    }
+
+    private final ReplicaLoop shared;
+    private final Leadership leadership;
+    private final Serving serving;
+    private @Nullable Attempt attempt;
+    private long retryAtMillis;
+
+    HandOver(ReplicaLoop shared, Leadership leadership, Serving serving) {
+        this.shared = shared;
+        this.leadership = leadership;
+        this.serving = serving;
+    }
+
+    void review(ReplicaSet set) {
+        if (attempt != null) {
+            proceed(set, attempt);
+        } else if (isReady(set, set.successor())) {
+            begin(Objects.requireNonNull(set.successor()));
+        }
+        if (attempt == null && leadership.isQuorum()) {
+            leaveIfSlow(set);
+        }
+    }
+
+    private boolean isReady(ReplicaSet set, @Nullable NodeId node) {
+        FollowerSession follower = leadership.session(node);
+        return follower != null
+                && follower.isFollowing()
+                && set.inSync().contains(node)
+                && !follower.lane().isFull();
+    }
+
+    private void begin(NodeId successor) {
+        leadership.reviewSoon();
+        long now = shared.loop.nowMillis();
+        if (now < retryAtMillis
+                || !serving.mayResign()
+                || shared.node.commands().isCutOff()) {
+            return;
+        }
+        Attempt begun = new Attempt(successor, serving.resign(), now + TIMEOUT_MILLIS);
+        attempt = begun;
+        leadership.safety().whenSafe(() -> {
+            begun.isSafe = true;
+            shared.loop.send(shared.loop, Leadership::review, leadership);
+        });
+    }
+
+    /** Once the request is out, the queue stays stopped until the catalog has decided: the successor may lead already. */
+    private void proceed(ReplicaSet set, Attempt current) {
+        leadership.reviewSoon();
+        boolean isWanted = current.successor.equals(set.successor()) && isReady(set, current.successor);
+        if (current.proposedFor == set.version() || (isWanted && current.isSafe)) {
+            current.proposedFor = set.version();
+            leadership.proposals().propose(set, Kind.HAND_OVER, current.successor, current.seen, () -> abort(current));
+        } else if (!isWanted || shared.loop.nowMillis() >= current.deadlineMillis) {
+            abort(current);
+        }
+    }
+
+    private void abort(Attempt which) {
+        if (attempt == which) {
+            attempt = null;
+            retryAtMillis = shared.loop.nowMillis() + RETRY_MILLIS;
+            serving.resume(which.seen);
+        }
+    }
+
+    private void leaveIfSlow(ReplicaSet set) {
+        Safety.Mark oldest = leadership.safety().oldestUnsafe();
+        if (oldest == null
+                || leadership.safety().flushedHere() >= oldest.number()
+                || shared.loop.nowMillis() - oldest.millis() < SLOW_MILLIS) {
+            return;
+        }
+        for (FollowerSession follower : leadership.sessions()) {
+            if (isReady(set, follower.node()) && follower.flushed() >= oldest.number()) {
+                leadership.proposals().propose(set, Kind.HAND_OVER, follower.node());
+                return;
+            }
+        }
+    }
+}

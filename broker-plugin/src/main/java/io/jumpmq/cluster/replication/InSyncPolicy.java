@@ -1,0 +1,188 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.HomeCongestion;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides which followers a leader waits for, and asks the catalog to add them to the in-sync set or to remove them. */
+final class InSyncPolicy {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+
+    /** A follower is slow when a record that enough others have flushed is this old. */
+    private static final long SLOW_MILLIS = 500;
+
+    /** A follower that was removed for being slow must keep up for this long. The time doubles with each repeat. */
+    private static final long MIN_PROBATION_MILLIS = 5_000;
+
+    private static final long MAX_PROBATION_MILLIS = 60_000;
+
+    /** A follower that has not been slow for this long starts with the shortest probation again. */
+    private static final long FORGET_MILLIS = 600_000;
+
+    private static final class Probation {
+        long millis;
+        long slowAtMillis;
+        boolean isServed;
+
+        /** Since when it has kept up; 0: it does not. */
+        long keepsUpSinceMillis;
+    }
+
+    private final ReplicaLoop shared;
+    private final Leadership leadership;
+    private final Map<NodeId, Probation> probations = new HashMap<>(0);
+
+    /** The followers whose addition was proposed for the current version, and may therefore be in sync already (rule 4). */
+    private final Set<NodeId> proposed = new HashSet<>(0);
+
+    private @Nullable NodeId removedAsSlow;
+
+    InSyncPolicy(ReplicaLoop shared, Leadership leadership) {
+        this.shared = shared;
+        this.leadership = leadership;
+    }
+
+    /** The set has a new version, so no earlier request can succeed any more. */
+    void adopt(@Nullable ReplicaSet before, ReplicaSet now) {
+        proposed.clear();
+        for (FollowerSession follower : leadership.sessions()) {
+            boolean isInSync = now.inSync().contains(follower.node());
+            follower.await(isInSync);
+            if (!isInSync && before != null && before.inSync().contains(follower.node())) {
+                removed(follower.node());
+            }
+        }
+        removedAsSlow = null;
+    }
+
+    private void removed(NodeId node) {
+        shared.counters.removals.increment();
+        if (!node.equals(removedAsSlow)) {
+            return;
+        }
+        long now = shared.loop.nowMillis();
+        Probation probation = probations.computeIfAbsent(node, unused -> new Probation());
+        probation.millis = now - probation.slowAtMillis > FORGET_MILLIS
+                ? MIN_PROBATION_MILLIS
+                : Math.min(MAX_PROBATION_MILLIS, 2 * probation.millis);
+        probation.slowAtMillis = now;
+        probation.isServed = false;
+        probation.keepsUpSinceMillis = 0;
+        LOG.info(
+                "The replica of {} on node {} is too slow and out of sync; it returns after keeping up for {} s",
+                leadership,
+                shared.nameOf(node),
+                probation.millis / 1_000);
+    }
+
+    void review(ReplicaSet set) {
+        int healthy = healthy(set);
+        for (FollowerSession follower : leadership.sessions()) {
+            if (!set.inSync().contains(follower.node())) {
+                reviewOutOfSync(set, follower, healthy < set.minimum());
+            } else if (!isHealthy(follower)
+                    && healthy >= set.minimum()
+                    && (isGone(follower) || isOvertaken(set, follower))) {
+                // Rule 5: enough stay. Rule 4: the follower is awaited until the catalog has removed it.
+                removedAsSlow = isGone(follower) || !follower.isFollowing() ? removedAsSlow : follower.node();
+                leadership.proposals().propose(set, Kind.REMOVE_IN_SYNC, follower.node());
+            }
+        }
+    }
+
+    /** Rule 4: the leader first waits for the follower, and proposes it once it has flushed all that is safe. */
+    private void reviewOutOfSync(ReplicaSet set, FollowerSession follower, boolean isNeeded) {
+        boolean keepsUp = follower.isFollowing() && !isGone(follower) && follower.lagMillis() < SLOW_MILLIS;
+        if (!proposed.contains(follower.node())) {
+            follower.await((!isOnProbation(follower, keepsUp) || isNeeded) && keepsUp);
+        }
+        if (follower.isAwaited()
+                && (proposed.contains(follower.node())
+                        || follower.flushed() >= leadership.safety().safe())) {
+            proposed.add(follower.node());
+            leadership
+                    .proposals()
+                    .propose(
+                            set,
+                            Kind.ADD_IN_SYNC,
+                            follower.node(),
+                            Long.MAX_VALUE,
+                            () -> proposed.remove(follower.node()));
+        }
+        if (follower.isFollowing() && !isGone(follower)) {
+            leadership.reviewSoon();
+        }
+    }
+
+    private boolean isOnProbation(FollowerSession follower, boolean keepsUp) {
+        Probation probation = probations.get(follower.node());
+        if (probation == null || probation.isServed) {
+            return false;
+        }
+        long now = shared.loop.nowMillis();
+        if (!keepsUp) {
+            probation.keepsUpSinceMillis = 0;
+        } else if (probation.keepsUpSinceMillis == 0) {
+            probation.keepsUpSinceMillis = now;
+        } else {
+            probation.isServed = now - probation.keepsUpSinceMillis >= probation.millis;
+        }
+        return !probation.isServed;
+    }
+
+    /** How many replicas in sync work well, the leader among them. */
+    int healthy(ReplicaSet set) {
+        return 1 + count(set, this::isHealthy);
+    }
+
+    private boolean isHealthy(FollowerSession follower) {
+        return !isGone(follower) && !isSlow(follower);
+    }
+
+    private static boolean isGone(FollowerSession follower) {
+        return follower.lane().isDown() || follower.lane().isFull();
+    }
+
+    private boolean isSlow(FollowerSession follower) {
+        Safety.Mark oldest = leadership.safety().oldestUnsafe();
+        return oldest != null
+                && follower.flushed() < oldest.number()
+                && shared.loop.nowMillis() - oldest.millis() >= SLOW_MILLIS;
+    }
+
+    /** Whether the oldest unsafe record would be safe without the slow followers. If not, removing one gains nothing. */
+    private boolean isOvertaken(ReplicaSet set, FollowerSession follower) {
+        Safety.Mark oldest = leadership.safety().oldestUnsafe();
+        return oldest != null
+                && leadership.safety().flushedHere() >= oldest.number()
+                && 1 + count(set, other -> other != follower && other.flushed() >= oldest.number()) >= set.minimum();
+    }
+
+    private int count(ReplicaSet set, Predicate<FollowerSession> condition) {
+        int count = 0;
+        for (FollowerSession follower : leadership.sessions()) {
+            count += set.inSync().contains(follower.node()) && condition.test(follower) ? 1 : 0;
+        }
+        return count;
+    }
+
+    /** Why publishers must wait: a follower that confirms wait for is full. */
+    @Nullable HomeCongestion congestion() {
+        for (FollowerSession follower : leadership.sessions()) {
+            if (follower.isAwaited() && follower.lane().isFull()) {
+                return new HomeCongestion(Congestion.DISK.reason() + " on node " + shared.nameOf(follower.node()));
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,320 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.cluster.link.BatchReader;
+import io.jumpmq.cluster.link.BatchWriter;
+import io.jumpmq.cluster.link.Lane;
+import io.jumpmq.cluster.link.LaneHandler;
+import io.jumpmq.cluster.link.Links;
+import io.jumpmq.cluster.link.MessageReader;
+import io.jumpmq.cluster.link.MessageWriter;
+import io.jumpmq.cluster.link.Wire;
+import io.netty.buffer.ByteBuf;
+import io.netty.util.collection.IntObjectHashMap;
+import io.netty.util.collection.IntObjectMap;
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Carries the records of all queues that one loop leads to one loop of a follower. It reconnects while any queue needs it. */
+final class LeaderLane implements LaneHandler {
+    /** With this much unflushed, publishers to queues that wait for the follower pause. */
+    private static final long THROTTLE_BYTES = 8 << 20;
+
+    /** With this much, other queues stop sending messages, and catch up from the store later. */
+    private static final long WINDOW_BYTES = 16 << 20;
+
+    /** With this much of other records on top, the lane closes: they would fill this node's memory. */
+    private static final long MAX_OTHER_BYTES = 32 << 20;
+
+    /** The follower is asked to flush after this much, also if no queue waits. */
+    private static final long MARK_BYTES = 1 << 20;
+
+    /** A queue's mark, which is flushed when the lane is up to an offset. */
+    private record Pending(long offset, int session, Safety.Mark mark) {}
+
+    private final ReplicaLoop shared;
+    private final NodeId node;
+    private final int there;
+    private final Set<FollowerSession> followers = new LinkedHashSet<>();
+    private final IntObjectMap<FollowerSession> sessions = new IntObjectHashMap<>();
+    private final ArrayDeque<Pending> pending = new ArrayDeque<>();
+    private final CatchUpQueue catchUp;
+    private @Nullable Connection connection;
+    private boolean isConnecting;
+    private boolean isOpen;
+    private boolean isDown;
+    private boolean isFull;
+    private volatile boolean isBacklogged;
+
+    private int lastSession;
+
+    // Offsets in all that was ever sent.
+    private long sent;
+    private long marked;
+    private long flushed;
+
+    /** The size of the records other than messages since the follower last reported a flush. */
+    private long otherBytes;
+
+    private boolean isMarkDue;
+
+    private record Connection(Lane lane, BatchWriter out, BatchReader in, MessageWriter writer, MessageReader reader) {}
+
+    LeaderLane(ReplicaLoop shared, NodeId node, int there) {
+        this.shared = shared;
+        this.node = node;
+        this.there = there;
+        this.catchUp = new CatchUpQueue(shared, this);
+    }
+
+    void add(FollowerSession follower) {
+        followers.add(follower);
+        if (isOpen()) {
+            follower.begin();
+        } else {
+            connect();
+        }
+    }
+
+    void remove(FollowerSession follower) {
+        followers.remove(follower);
+    }
+
+    private void connect() {
+        if (!isConnecting) {
+            isConnecting = true;
+            shared.links.open(node, Links.Service.REPLICATION, there, shared.loop, this);
+        }
+    }
+
+    boolean isOpen() {
+        return isOpen;
+    }
+
+    /** Whether the lane has closed or could not be opened, and has not opened since. */
+    boolean isDown() {
+        return isDown;
+    }
+
+    /** Whether the follower is low on disk space. */
+    boolean isFull() {
+        return isFull;
+    }
+
+    /** Whether messages that no confirm waits for may be sent. */
+    boolean hasRoom() {
+        return !isFull && sent - flushed < WINDOW_BYTES;
+    }
+
+    /** Any thread. */
+    boolean isBacklogged() {
+        return isBacklogged;
+    }
+
+    CatchUpQueue catchUp() {
+        return catchUp;
+    }
+
+    /** The follower's loop that has its replica of a queue. */
+    int loopOf(long queue) {
+        return (int) (queue % shared.loopCount(node));
+    }
+
+    boolean leadsTo(int loop) {
+        return there % shared.loopCount(node) == loop;
+    }
+
+    // Sending.
+
+    /** Asks the follower to accept a session, and returns its id. */
+    int begin(FollowerSession follower, long queue, long epoch, Replica replica) {
+        lastSession = lastSession == Integer.MAX_VALUE ? 1 : lastSession + 1;
+        sessions.put(lastSession, follower);
+        ByteBuf out = begin(Protocol.Request.BEGIN, lastSession);
+        out.writeLong(queue).writeLong(epoch).writeLong(replica.storeId()).writeInt(replica.generation());
+        endRecord(Long.BYTES * 4);
+        return lastSession;
+    }
+
+    void end(int session) {
+        sessions.remove(session);
+        begin(Protocol.Request.END, session);
+        endRecord(Long.BYTES);
+    }
+
+    void send(Protocol.Request type, int session, long position) {
+        begin(type, session).writeLong(position);
+        endRecord(Long.BYTES * 2);
+    }
+
+    void send(Protocol.Request type, int session, long position, long value) {
+        begin(type, session).writeLong(position).writeLong(value);
+        endRecord(Long.BYTES * 3);
+    }
+
+    /** Returns the record's size. */
+    int send(Protocol.Request type, int session, Stored message) {
+        Connection open = Objects.requireNonNull(connection);
+        Protocol.write(begin(type, session), message, open.writer);
+        open.out.end();
+        int bytes = message.message().footprint();
+        sent += bytes;
+        otherBytes += type == Protocol.Request.PUT ? 0 : bytes;
+        return bytes;
+    }
+
+    private ByteBuf begin(Protocol.Request type, int session) {
+        return Protocol.begin(Objects.requireNonNull(connection).out, type, session);
+    }
+
+    /** @param bytes about the record's size */
+    private void endRecord(int bytes) {
+        Objects.requireNonNull(connection).out.end();
+        sent += bytes;
+        otherBytes += bytes;
+    }
+
+    /** Reports the mark to its session once the follower has flushed all that was sent so far. */
+    void mark(int session, Safety.Mark mark) {
+        pending.add(new Pending(requestFlush(), session, mark));
+    }
+
+    /** Returns the offset that the follower will report. It is a new one, so that an earlier report cannot answer it. */
+    long requestFlush() {
+        isMarkDue = true;
+        Objects.requireNonNull(connection).out.wake();
+        return ++sent;
+    }
+
+    private void endTurn() {
+        Connection open = connection;
+        if (open == null) {
+            return;
+        }
+        open.writer.endTurn();
+        if (otherBytes > MAX_OTHER_BYTES && sent - flushed > 2 * WINDOW_BYTES && marked > flushed) {
+            open.lane.close("the follower does not keep up");
+        } else if (isMarkDue || sent - marked >= MARK_BYTES) {
+            isMarkDue = false;
+            marked = sent;
+            begin(Protocol.Request.MARK, 0).writeLong(marked);
+            open.out.end();
+        }
+        isBacklogged = sent - flushed > THROTTLE_BYTES;
+    }
+
+    // Receiving.
+
+    @Override
+    public void opened(Lane lane) {
+        BatchWriter out = new BatchWriter(shared.loop, true, this::endTurn);
+        connection = new Connection(
+                lane,
+                out,
+                new BatchReader(shared.node.incarnation(), true),
+                new MessageWriter(),
+                new MessageReader(shared.formats));
+        out.open(lane);
+    }
+
+    @Override
+    public void writable() {
+        Objects.requireNonNull(connection).out.goOn();
+    }
+
+    @Override
+    public void received(ByteBuf fragment) {
+        Connection open = Objects.requireNonNull(connection);
+        ByteBuf in = open.in.receive(fragment);
+        while (in.isReadable()) {
+            Protocol.Response type = Protocol.readResponse(in);
+            FollowerSession follower = sessions.get(in.readInt());
+            switch (type) {
+                case HELLO -> onHello(in.readInt());
+                case HAVE -> onFlushed(in.readLong());
+                case FULL -> onFull(in.readBoolean());
+                case INVENTORY -> {
+                    Inventory inventory = Protocol.readInventory(in);
+                    if (follower != null) {
+                        follower.accepted(inventory);
+                    }
+                }
+                case ENDED -> {
+                    if (follower != null) {
+                        follower.begin();
+                    }
+                }
+                case FETCHED -> {
+                    long position = in.readLong();
+                    Stored message = in.readBoolean() ? Protocol.readStored(in, open.reader) : null;
+                    if (follower != null) {
+                        follower.fetched(position, message);
+                    }
+                }
+            }
+        }
+    }
+
+    private void onHello(int itsLoops) {
+        Wire.require(itsLoops > 0, "a follower without loops");
+        shared.loopCounts.put(node, itsLoops);
+        isOpen = true;
+        isDown = false;
+        List<FollowerSession> all = List.copyOf(followers);
+        all.forEach(FollowerSession::begin);
+        all.forEach(FollowerSession::laneChanged);
+    }
+
+    private void onFlushed(long offset) {
+        flushed = offset;
+        otherBytes = 0;
+        isBacklogged = sent - flushed > THROTTLE_BYTES;
+        while (!pending.isEmpty() && pending.element().offset <= offset) {
+            Pending next = pending.remove();
+            FollowerSession follower = sessions.get(next.session);
+            if (follower != null) {
+                follower.flushed(next.mark);
+            }
+        }
+        catchUp.flushed(offset);
+    }
+
+    private void onFull(boolean full) {
+        isFull = full;
+        List.copyOf(followers).forEach(FollowerSession::laneChanged);
+        catchUp.advance();
+    }
+
+    @Override
+    public void closed(String reason) {
+        if (connection != null) {
+            connection.out.close();
+            connection = null;
+        }
+        boolean wasDown = isDown;
+        isOpen = false;
+        isConnecting = false;
+        isDown = !followers.isEmpty();
+        isFull = false;
+        isMarkDue = false;
+        sessions.clear();
+        pending.clear();
+        marked = sent;
+        if (!wasDown) {
+            List<FollowerSession> all = List.copyOf(followers);
+            all.forEach(FollowerSession::disconnected);
+            all.forEach(FollowerSession::laneChanged);
+        }
+        onFlushed(sent);
+        if (!followers.isEmpty()) {
+            connect();
+        }
+    }
+}

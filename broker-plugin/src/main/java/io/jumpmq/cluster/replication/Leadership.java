@@ -1,0 +1,200 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.HomeCongestion;
+import io.jumpmq.broker.queue.ReplicaLog;
+import io.jumpmq.broker.runtime.ReplicationStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** One period in which this node leads a queue, over one or more epochs. It connects the parts, and keeps the followers' sessions. */
+final class Leadership {
+    private static final FollowerSession[] NO_SESSIONS = {};
+
+    private final ReplicaLoop shared;
+    private final LocalReplica replica;
+    private final ReplicatingLog log;
+    private final Serving serving;
+
+    /** Null while the queue has no replica set, which saves memory for the many classic queues that never move. */
+    private @Nullable Parts parts;
+
+    private record Parts(Safety safety, Healing healing, Proposals proposals, InSyncPolicy inSync, HandOver handOver) {}
+
+    private @Nullable ReplicaSet set;
+
+    @SuppressWarnings("VolatileArrayField") // It is replaced, never changed.
+    private volatile FollowerSession[] sessions = NO_SESSIONS;
+
+    private volatile @Nullable HomeCongestion congestion;
+    private boolean isReviewDue;
+    private boolean hasEnded;
+
+    Leadership(ReplicaLoop shared, LocalReplica replica) {
+        this.shared = shared;
+        this.replica = replica;
+        this.log = new ReplicatingLog(this, replica);
+        this.serving = new Serving(shared, this, replica);
+    }
+
+    /** Runs a queue that has no replica set. On the catalog's loop. */
+    void serveUnreplicated() {
+        serving.startUnreplicated();
+    }
+
+    /** Follows a set that names this node as the leader. */
+    void adopt(ReplicaSet next) {
+        ReplicaSet before = set;
+        set = next;
+        boolean isNewEpoch = before == null || before.epoch() != next.epoch();
+        log.replicate(next.replicas().size() > 1 || replica.queue().settings().quorum());
+        serving.adopt(next, isNewEpoch);
+
+        List<FollowerSession> obsolete = new ArrayList<>(List.of(sessions));
+        List<FollowerSession> added = new ArrayList<>();
+        List<FollowerSession> all = new ArrayList<>();
+        for (Replica follower : next.replicas()) {
+            if (!follower.node().equals(next.leader().node())) {
+                FollowerSession session = session(follower.node());
+                if (session != null && session.replica().equals(follower) && !isNewEpoch) {
+                    obsolete.remove(session);
+                } else {
+                    session = new FollowerSession(shared, this, follower);
+                    added.add(session);
+                }
+                all.add(session);
+            }
+        }
+        sessions = all.toArray(NO_SESSIONS);
+        if (before == null || before.version() != next.version()) {
+            parts().inSync.adopt(before, next);
+        }
+        obsolete.forEach(FollowerSession::close);
+        added.forEach(FollowerSession::open);
+        review();
+    }
+
+    /** Another node leads, or the replica is dropped. What waits for safety is never released. */
+    void end() {
+        hasEnded = true;
+        serving.stop();
+        List<FollowerSession> all = List.of(sessions);
+        sessions = NO_SESSIONS;
+        all.forEach(FollowerSession::close);
+    }
+
+    /** Does what the followers' states and the time call for. To be called whenever one of them may have changed. */
+    void review() {
+        ReplicaSet current = set;
+        if (current == null || hasEnded) {
+            return;
+        }
+        Parts all = parts();
+        all.handOver.review(current);
+        all.inSync.review(current);
+        serving.review(current);
+        congestion = all.inSync.congestion();
+        all.safety.advance();
+        all.healing.advance();
+        if (all.safety.oldestUnsafe() != null) {
+            reviewSoon();
+        }
+    }
+
+    void reviewSoon() {
+        if (!isReviewDue) {
+            isReviewDue = true;
+            shared.reviewSoon(() -> {
+                isReviewDue = false;
+                review();
+            });
+        }
+    }
+
+    private Parts parts() {
+        if (parts == null) {
+            parts = new Parts(
+                    new Safety(shared, this),
+                    new Healing(shared, this),
+                    new Proposals(shared, this, replica.queue()),
+                    new InSyncPolicy(shared, this),
+                    new HandOver(shared, this, serving));
+        }
+        return parts;
+    }
+
+    Safety safety() {
+        return parts().safety;
+    }
+
+    Healing healing() {
+        return parts().healing;
+    }
+
+    Proposals proposals() {
+        return parts().proposals;
+    }
+
+    ReplicatingLog log() {
+        return log;
+    }
+
+    ReplicaLog localLog() {
+        return replica.log();
+    }
+
+    /** Any thread. The array must not be changed. */
+    FollowerSession[] sessions() {
+        return sessions;
+    }
+
+    @Nullable FollowerSession session(@Nullable NodeId node) {
+        for (FollowerSession session : sessions) {
+            if (session.node().equals(node)) {
+                return session;
+            }
+        }
+        return null;
+    }
+
+    long queueId() {
+        return replica.queue().id();
+    }
+
+    boolean isQuorum() {
+        return replica.queue().settings().quorum();
+    }
+
+    long epoch() {
+        return Objects.requireNonNull(set).epoch();
+    }
+
+    /** Rule 1: with fewer replicas in sync than the minimum, nothing is safe. */
+    boolean hasEnoughInSync() {
+        return set != null && !hasEnded && set.inSync().size() >= set.minimum();
+    }
+
+    /** Whether confirms wait until another follower has caught up. */
+    boolean needsFollowers() {
+        return set != null && parts().inSync.healthy(set) < set.minimum();
+    }
+
+    /** Any thread. */
+    @Nullable HomeCongestion congestion() {
+        return congestion;
+    }
+
+    /** Any thread. */
+    List<ReplicationStatus.Follower> followers() {
+        return List.of(sessions).stream().map(FollowerSession::status).toList();
+    }
+
+    @Override
+    public String toString() {
+        return replica.toString();
+    }
+}

@@ -1,0 +1,53 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaRequest;
+import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.node.NodeId;
+
+/** A leader's requests to the catalog for one queue. Only one can succeed per version of the set, so one is in flight at a time. */
+final class Proposals {
+    private static final long RETRY_MILLIS = 500;
+
+    private final ReplicaLoop shared;
+    private final Leadership leadership;
+    private final QueueRecord queue;
+
+    /** The version that the last request named. */
+    private long version = -1;
+
+    private long retryAtMillis;
+
+    Proposals(ReplicaLoop shared, Leadership leadership, QueueRecord queue) {
+        this.shared = shared;
+        this.leadership = leadership;
+        this.queue = queue;
+    }
+
+    /** Proposes a change of the set, unless a request is in flight. The caller asks again at each review until the set changes. */
+    void propose(ReplicaSet set, Kind kind, NodeId node) {
+        propose(set, kind, node, Long.MAX_VALUE, () -> {});
+    }
+
+    /** @param refused runs if the catalog has decided against the request */
+    void propose(ReplicaSet set, Kind kind, NodeId node, long seen, Runnable refused) {
+        leadership.reviewSoon();
+        if ((version == set.version() && shared.loop.nowMillis() < retryAtMillis)
+                || shared.node.commands().isCutOff()) {
+            return;
+        }
+        version = set.version();
+        retryAtMillis = Long.MAX_VALUE;
+        shared.propose(
+                new ReplicaRequest(queue.vhost(), queue.name(), queue.id(), version, kind, node, seen), outcome -> {
+                    if (version == set.version()) {
+                        retryAtMillis = shared.loop.nowMillis() + RETRY_MILLIS;
+                    }
+                    ReplicaSet applied = queue.replicas();
+                    if (outcome.failure() == null && applied != null && applied.version() == set.version()) {
+                        refused.run();
+                    }
+                });
+    }
+}

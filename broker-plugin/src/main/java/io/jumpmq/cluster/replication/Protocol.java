@@ -1,0 +1,150 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.Stamp;
+import io.jumpmq.cluster.link.BatchWriter;
+import io.jumpmq.cluster.link.MessageReader;
+import io.jumpmq.cluster.link.MessageWriter;
+import io.jumpmq.cluster.link.Wire;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufInputStream;
+import io.netty.buffer.ByteBufOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/** The records of a replication lane. Each is a type (1 byte), a session (4; 0 for the whole lane) and its fields. */
+final class Protocol {
+    /** From the leader. The ordinal is the type, so new ones go last. */
+    enum Request {
+        /** Opens a session for one queue: its id, the epoch, and the follower's store id and generation. */
+        BEGIN,
+        END,
+        /** A message. */
+        PUT,
+        /** A message that was annotated. */
+        REPLACE,
+        /** A position. */
+        DELETE,
+        /** A first and a last position. */
+        DELETE_RANGE,
+        /** A position, and its delivery count and death. */
+        STATE,
+        /** Asks for the message at a position. */
+        FETCH,
+        /** Asks the follower to flush all earlier records: their size in all. */
+        MARK
+    }
+
+    /** From the follower. The ordinal is the type, so new ones go last. */
+    enum Response {
+        /** How many loops the follower has. */
+        HELLO,
+        /** Accepts a session: what the replica holds. */
+        INVENTORY,
+        /** The follower ignores the session's further records. */
+        ENDED,
+        /** Repeats a mark, once all records before it are flushed. */
+        HAVE,
+        /** Whether the follower is low on disk space. */
+        FULL,
+        /** A position, and its message if the follower can read one. */
+        FETCHED
+    }
+
+    private static final List<Request> REQUESTS = List.of(Request.values());
+    private static final List<Response> RESPONSES = List.of(Response.values());
+    private static final int PERSISTENT = 1;
+    private static final int ANNOTATED = 2;
+    private static final int STAMPED = 4;
+
+    private Protocol() {}
+
+    @SuppressWarnings("EnumOrdinal") // ProtocolTest pins the numbers.
+    static ByteBuf begin(BatchWriter out, Enum<?> type, int session) {
+        return out.begin().writeByte(type.ordinal()).writeInt(session);
+    }
+
+    static Request readRequest(ByteBuf in) {
+        return REQUESTS.get(in.readByte());
+    }
+
+    static Response readResponse(ByteBuf in) {
+        return RESPONSES.get(in.readByte());
+    }
+
+    static void write(ByteBuf out, Stored stored, MessageWriter messages) {
+        Stamp stamp = stored.stamp();
+        out.writeByte((stored.persistent() ? PERSISTENT : 0)
+                | (stored.annotated() ? ANNOTATED : 0)
+                | (stamp == null ? 0 : STAMPED));
+        out.writeLong(stored.position()).writeLong(stored.expiresAtMillis());
+        out.writeInt(Inventory.state(stored.deliveryCount(), stored.death()));
+        if (stamp != null) {
+            out.writeLong(stamp.origin()).writeLong(stamp.number()).writeLong(stamp.refused());
+        }
+        messages.write(out, stored.message());
+    }
+
+    static Stored readStored(ByteBuf in, MessageReader messages) {
+        int flags = in.readByte();
+        long position = in.readLong();
+        long expiresAtMillis = in.readLong();
+        int state = in.readInt();
+        Stamp stamp = (flags & STAMPED) == 0 ? null : new Stamp(in.readLong(), in.readLong(), in.readLong());
+        return new Stored(
+                position,
+                messages.read(in),
+                expiresAtMillis,
+                Inventory.count(state),
+                Inventory.death(state),
+                (flags & PERSISTENT) != 0,
+                (flags & ANNOTATED) != 0,
+                stamp);
+    }
+
+    static void write(ByteBuf out, Inventory inventory) {
+        List.of(inventory.live(), inventory.annotated(), inventory.damaged())
+                .forEach(positions -> write(out, positions));
+        Wire.writeList(
+                out,
+                inventory.states().entrySet(),
+                (to, state) -> to.writeLong(state.getKey()).writeInt(state.getValue()));
+        out.writeLong(inventory.bytes());
+    }
+
+    static Inventory readInventory(ByteBuf in) {
+        return new Inventory(readPositions(in), readPositions(in), readPositions(in), readStates(in), in.readLong());
+    }
+
+    private static Map<Long, Integer> readStates(ByteBuf in) {
+        Map<Long, Integer> states = new HashMap<>();
+        for (int left = Wire.readCount(in); left > 0; left--) {
+            states.put(in.readLong(), in.readInt());
+        }
+        return states;
+    }
+
+    private static void write(ByteBuf out, Roaring64NavigableMap positions) {
+        positions.runOptimize();
+        try {
+            positions.serializePortable(new ByteBufOutputStream(out));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Roaring64NavigableMap readPositions(ByteBuf in) {
+        Roaring64NavigableMap positions = new Roaring64NavigableMap();
+        try {
+            positions.deserializePortable(new ByteBufInputStream(in));
+        } catch (IOException e) {
+            throw new IllegalArgumentException("malformed set of positions", e);
+        }
+        return positions;
+    }
+}

@@ -1,0 +1,154 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ReplicaRequest;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.cluster.link.Links;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** What the replicas of one loop share: lanes, the flush at the end of a turn, proposals and a timer. */
+final class ReplicaLoop {
+    private static final long REVIEW_MILLIS = 100;
+    private static final long SWEEP_MILLIS = 600_000;
+
+    /** The most requests in one catalog command. */
+    private static final int MAX_REQUESTS = 2_000;
+
+    final QueueContext node;
+    final Loop loop;
+    final List<MessageFormat> formats;
+    final Links links;
+    final ReplicationCounters counters;
+    final CatchUpRate catchUpRate;
+
+    /** The replicas that have a replica set, by queue id. */
+    final Map<Long, LocalReplica> replicas = new HashMap<>();
+
+    final Set<FollowerLane> incoming = new LinkedHashSet<>();
+
+    /** How many loops each follower has, as its newest lane said. */
+    final Map<NodeId, Integer> loopCounts = new HashMap<>();
+
+    private record Destination(NodeId node, int loop) {}
+
+    private record Proposal(ReplicaRequest request, Receiver<Outcome> answer) {}
+
+    private final Map<Destination, LeaderLane> outgoing = new HashMap<>();
+    private final Runnable endTurn = this::endTurn;
+    private List<Safety> written = new ArrayList<>();
+    private List<Proposal> proposals = new ArrayList<>();
+    private List<Runnable> reviews = new ArrayList<>();
+    private boolean isSweeping;
+
+    ReplicaLoop(
+            QueueContext node,
+            Loop loop,
+            List<MessageFormat> formats,
+            Links links,
+            ReplicationCounters counters,
+            CatchUpRate catchUpRate) {
+        this.node = node;
+        this.loop = loop;
+        this.formats = formats;
+        this.links = links;
+        this.counters = counters;
+        this.catchUpRate = catchUpRate;
+    }
+
+    /** The lane to one of a follower's loops, counted modulo how many it has. */
+    LeaderLane lane(NodeId follower, int itsLoop) {
+        return outgoing.computeIfAbsent(
+                new Destination(follower, itsLoop), unused -> new LeaderLane(this, follower, itsLoop));
+    }
+
+    int loopCount(NodeId follower) {
+        return loopCounts.getOrDefault(follower, 1);
+    }
+
+    /** Adds a replica that has a replica set. */
+    void add(LocalReplica replica) {
+        replicas.put(replica.queue().id(), replica);
+        if (!isSweeping) {
+            isSweeping = true;
+            loop.schedule(this::sweep, SWEEP_MILLIS);
+        }
+    }
+
+    /** A queue whose messages all pass straight to consumers writes nothing, and yet uses up its epoch's positions. */
+    private void sweep() {
+        List.copyOf(replicas.values()).forEach(LocalReplica::review);
+        loop.schedule(this::sweep, SWEEP_MILLIS);
+    }
+
+    /** Marks a queue's records when this turn ends. One flush serves all queues. */
+    void markAtTurnEnd(Safety safety) {
+        if (written.isEmpty()) {
+            loop.atTurnEnd(endTurn);
+        }
+        written.add(safety);
+    }
+
+    private void endTurn() {
+        List<Safety> queues = written;
+        written = new ArrayList<>();
+        long nanos = loop.nanoTime();
+        List<Safety.Mark> marks = new ArrayList<>(queues.size());
+        queues.forEach(queue -> marks.add(queue.mark(nanos)));
+        node.store().whenFlushed(loop, () -> {
+            for (int i = 0; i < queues.size(); i++) {
+                queues.get(i).flushedHere(marks.get(i));
+            }
+        });
+    }
+
+    /** Proposes a request to the catalog, in one command with the others of this turn. */
+    void propose(ReplicaRequest request, Receiver<Outcome> answer) {
+        if (proposals.isEmpty()) {
+            loop.atTurnEnd(this::submitProposals);
+        }
+        proposals.add(new Proposal(request, answer));
+    }
+
+    private void submitProposals() {
+        List<Proposal> all = proposals;
+        proposals = new ArrayList<>();
+        for (int from = 0; from < all.size(); from += MAX_REQUESTS) {
+            List<Proposal> some = all.subList(from, Math.min(all.size(), from + MAX_REQUESTS));
+            Command command = new Command.ChangeReplicas(
+                    some.stream().map(Proposal::request).toList());
+            node.commands()
+                    .submit(loop, command, "", false, outcome -> some.forEach(one -> one.answer.receive(outcome)));
+        }
+    }
+
+    /** Runs an action within {@value #REVIEW_MILLIS} ms. All queues share the timer. */
+    void reviewSoon(Runnable review) {
+        if (reviews.isEmpty()) {
+            loop.schedule(this::review, REVIEW_MILLIS);
+        }
+        reviews.add(review);
+    }
+
+    private void review() {
+        List<Runnable> due = reviews;
+        reviews = new ArrayList<>();
+        due.forEach(Runnable::run);
+    }
+
+    /** A node's name, for messages. */
+    String nameOf(NodeId id) {
+        Member member = node.commands().catalog().cluster().member(id);
+        return member == null ? id.toString() : member.name();
+    }
+}

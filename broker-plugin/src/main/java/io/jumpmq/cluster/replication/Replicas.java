@@ -1,0 +1,162 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.QueueMove;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.QueueSite;
+import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.queue.QueueLeader;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.broker.runtime.ReplicationStatus;
+import io.jumpmq.cluster.link.LaneAcceptor;
+import io.jumpmq.cluster.link.Links;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Runs this node's replicas: opens, hands over and drops them as the catalog changes. On the catalog's loop, unless stated. */
+public final class Replicas implements ReplicationStatus {
+    /** In bytes per second. */
+    public static final long DEFAULT_CATCH_UP_RATE = 100_000_000;
+
+    private static final long START_POLL_MILLIS = 20;
+
+    private final QueueContext node;
+    private final Loop catalogLoop;
+    private final List<ReplicaLoop> loops;
+    private final ReplicationCounters counters = new ReplicationCounters();
+    private final CatchUpRate catchUpRate = new CatchUpRate();
+
+    /** By queue id. Any thread may read. */
+    private final Map<Long, LocalReplica> replicas = new ConcurrentHashMap<>();
+
+    /** What replicas are to do once the catalog's journal is flushed (rule 6). */
+    private List<Runnable> afterFlush = new ArrayList<>();
+
+    private boolean isAwaitingStart;
+
+    /** Accepts lanes from leaders at once; replicas follow when the catalog says so. */
+    public Replicas(QueueContext node, List<MessageFormat> formats, Links links) {
+        this.node = node;
+        this.catalogLoop = node.commands().loop();
+        this.loops = node.loops().stream()
+                .map(loop -> new ReplicaLoop(node, loop, formats, links, counters, catchUpRate))
+                .toList();
+        links.serve(
+                Links.Service.REPLICATION,
+                new LaneAcceptor(node.loops(), (peer, loop) -> new FollowerLane(loops.get(loop.index()), peer)));
+    }
+
+    /** Limits catch-up that no confirm waits for, in bytes per second. Any thread. */
+    public void limitCatchUp(long bytesPerSecond) {
+        catchUpRate.limit(bytesPerSecond);
+    }
+
+    /** A queue is new, or has other replicas or another leader. A queue without a replica set runs when this returns. */
+    public void update(QueueRecord queue) {
+        ReplicaSet set = queue.replicas();
+        long storeId = storeIdHere(queue);
+        LocalReplica known = replicas.get(queue.id());
+        if (known != null && set != null) {
+            catalogLoop.send(known.loop(), known::learn, set);
+        }
+        if (known != null && known.storeId() != storeId) {
+            replicas.remove(queue.id());
+            afterFlush(known, known::drop);
+            known = null;
+        }
+        if (storeId < 0) {
+            return;
+        }
+        LocalReplica replica = known == null ? open(queue, storeId) : known;
+        if (set != null) {
+            boolean hasStarted = hasStarted();
+            afterFlush(replica, () -> replica.adopt(set, hasStarted));
+            if (!hasStarted && !isAwaitingStart) {
+                isAwaitingStart = true;
+                awaitStart();
+            }
+        }
+    }
+
+    /** Negative: this node has no replica of the queue. */
+    private long storeIdHere(QueueRecord queue) {
+        ReplicaSet set = queue.replicas();
+        if (set != null) {
+            Replica replica = set.replicaOn(node.incarnation().node());
+            return replica == null ? -1 : replica.storeId();
+        }
+        QueueMove move = queue.move();
+        QueueSite site = move != null && isHere(queue, move.from()) ? move.from() : queue.site();
+        return isHere(queue, site) ? site.id() : -1;
+    }
+
+    /** A queue that does not survive a restart has ended with the incarnation that it was on. */
+    private boolean isHere(QueueRecord queue, QueueSite site) {
+        return queue.isRecoverable()
+                ? site.node().node().equals(node.incarnation().node())
+                : site.node().equals(node.incarnation());
+    }
+
+    private LocalReplica open(QueueRecord queue, long storeId) {
+        LocalReplica replica = new LocalReplica(
+                loops.get(node.queues().loopOf(queue).index()), queue, storeId, queue.replicas() == null);
+        replicas.put(queue.id(), replica);
+        return replica;
+    }
+
+    /** A queue is gone. */
+    public void deleted(QueueRecord queue) {
+        LocalReplica replica = replicas.remove(queue.id());
+        if (replica != null) {
+            QueueLeader leader = node.queues().localQueue(replica.storeId());
+            if (leader != null) {
+                node.queues().remove(replica.storeId());
+                leader.deleted(catalogLoop);
+            }
+            catalogLoop.send(replica.loop(), LocalReplica::drop, replica);
+        }
+    }
+
+    /** Whether the catalog has recorded this incarnation's start, and before it any loss of data (rules 3 and 8). */
+    private boolean hasStarted() {
+        return node.incarnation()
+                .equals(node.commands().catalog().incarnation(node.incarnation().node()));
+    }
+
+    private void awaitStart() {
+        if (hasStarted()) {
+            isAwaitingStart = false;
+            List.copyOf(replicas.values()).forEach(replica -> update(replica.queue()));
+        } else {
+            catalogLoop.schedule(this::awaitStart, START_POLL_MILLIS);
+        }
+    }
+
+    private void afterFlush(LocalReplica replica, Runnable action) {
+        if (afterFlush.isEmpty()) {
+            catalogLoop.send(catalogLoop, Replicas::flushCatalog, this);
+        }
+        afterFlush.add(() -> catalogLoop.send(replica.loop(), Runnable::run, action));
+    }
+
+    private void flushCatalog() {
+        List<Runnable> actions = afterFlush;
+        afterFlush = new ArrayList<>();
+        node.store().whenCatalogFlushed(() -> catalogLoop.submit(all -> all.forEach(Runnable::run), actions));
+    }
+
+    @Override
+    public List<Follower> followers(QueueRecord queue) {
+        LocalReplica replica = replicas.get(queue.id());
+        return replica == null ? List.of() : replica.followers();
+    }
+
+    @Override
+    public Totals totals() {
+        return counters.totals();
+    }
+}

@@ -1,0 +1,196 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.HomeCongestion;
+import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.queue.LogListener.Loaded;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.MessageLog;
+import io.jumpmq.broker.queue.Priorities;
+import io.jumpmq.broker.queue.QueueEntry;
+import io.jumpmq.broker.queue.ReplicaLog;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A leader's log: does each call to the local store and sends it to the followers, and reports a message as durable when it is
+ * safe. For a classic queue with one replica it only passes the calls on.
+ */
+final class ReplicatingLog implements MessageLog {
+    private final Leadership leadership;
+    private final LocalReplica replica;
+    private final ReplicaLog local;
+
+    /** The tickets of the running queue's loads, by those that the store was given. */
+    private final Map<Integer, Integer> loads = new HashMap<>(0);
+
+    private @Nullable LogListener queue;
+    private boolean isReplicating;
+    private long lastPersistent = -1;
+
+    ReplicatingLog(Leadership leadership, LocalReplica replica) {
+        this.leadership = leadership;
+        this.replica = replica;
+        this.local = replica.log();
+    }
+
+    /** Sets the queue that runs on this log; answers for an earlier one are dropped. */
+    void serve(@Nullable LogListener newQueue) {
+        queue = newQueue;
+        loads.clear();
+    }
+
+    void replicate(boolean on) {
+        if (on && !isReplicating && lastPersistent >= 0) {
+            leadership.safety().appendedUpTo(lastPersistent); // The store's own answer no longer counts.
+        }
+        isReplicating = on;
+    }
+
+    /** The local store has flushed the messages up to here. */
+    void flushed(long position) {
+        if (!isReplicating) {
+            safe(position);
+        }
+    }
+
+    void safe(long position) {
+        if (queue != null) {
+            queue.durable(position);
+        }
+    }
+
+    @Override
+    public boolean append(QueueEntry entry, boolean persistent) {
+        if (!isReplicating) {
+            lastPersistent = persistent ? entry.position() : lastPersistent;
+            return local.append(entry, persistent);
+        }
+        Stored message = entry.stored(persistent);
+        leadership.safety().appended(message);
+        local.put(message);
+        for (FollowerSession follower : leadership.sessions()) {
+            follower.put(message);
+        }
+        return false;
+    }
+
+    /** Replaces a damaged message, unless the queue has deleted it meanwhile. */
+    void restore(Stored message) {
+        local.replace(message);
+    }
+
+    @Override
+    public void delete(long position) {
+        local.delete(position);
+        deleted(position, position);
+    }
+
+    @Override
+    public void deleteAll(long first, long last) {
+        local.deleteAll(first, last);
+        deleted(first, last);
+    }
+
+    private void deleted(long first, long last) {
+        for (FollowerSession follower : leadership.sessions()) {
+            follower.delete(first, last);
+        }
+    }
+
+    @Override
+    public void returned(QueueEntry entry) {
+        local.returned(entry);
+        stateChanged(entry, null);
+    }
+
+    @Override
+    public void died(QueueEntry entry, DeathReason reason) {
+        local.died(entry, reason);
+        stateChanged(entry, reason);
+    }
+
+    private void stateChanged(QueueEntry entry, @Nullable DeathReason death) {
+        for (FollowerSession follower : leadership.sessions()) {
+            follower.setState(entry.position(), Inventory.state(entry.deliveryCount(), death));
+        }
+    }
+
+    @Override
+    public void annotated(QueueEntry entry, boolean persistent) {
+        local.annotated(entry, persistent);
+        for (FollowerSession follower : leadership.sessions()) {
+            follower.replace(entry.stored(persistent));
+        }
+    }
+
+    /** Each replica deletes itself when its node's catalog applies the deletion: {@link LocalReplica#drop}. */
+    @Override
+    public void deleteQueue() {}
+
+    @Override
+    public boolean loads() {
+        return local.loads();
+    }
+
+    @Override
+    public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
+        int own = replica.nextTicket();
+        loads.put(own, ticket);
+        local.load(from, priorities, maxMessages, maxBytes, own);
+    }
+
+    /** The queue waits while other replicas are asked for what cannot be read here. */
+    void loaded(Loaded loaded) {
+        if (loaded.unreadable().isEmpty() || !loads.containsKey(loaded.ticket())) {
+            answer(loaded);
+        } else {
+            leadership.healing().heal(loaded, this::answer);
+        }
+    }
+
+    private void answer(Loaded loaded) {
+        Integer ticket = loads.remove(loaded.ticket());
+        if (ticket != null && queue != null) {
+            queue.loaded(new Loaded(ticket, loaded.messages(), loaded.unreadable(), loaded.stops()));
+        }
+    }
+
+    @Override
+    public void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
+        local.read(from, maxMessages, maxBytes, loaded -> {
+            if (loaded.unreadable().isEmpty()) {
+                receiver.receive(loaded);
+            } else {
+                leadership.healing().heal(loaded, receiver);
+            }
+        });
+    }
+
+    @Override
+    public void whenSafe(Runnable action) {
+        if (isReplicating) {
+            leadership.safety().whenSafe(action);
+        } else {
+            local.whenSafe(action);
+        }
+    }
+
+    @Override
+    public boolean isThrottled() {
+        for (FollowerSession follower : leadership.sessions()) {
+            if (follower.isAwaited() && follower.isBacklogged()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public @Nullable HomeCongestion congestion() {
+        return leadership.congestion();
+    }
+}

@@ -1,0 +1,120 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.queue.LogListener.Stored;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a leader's records are safe (rule 1). Each turn that writes something awaited ends with a mark, and each replica
+ * reports the last mark that it has flushed.
+ */
+final class Safety {
+    /**
+     * The end of one turn's records.
+     *
+     * @param position of the last persistent message so far
+     * @param bytes the size of all messages so far
+     */
+    record Mark(long number, long position, long bytes, long millis, long nanos, List<Runnable> waiting) {}
+
+    private final ReplicaLoop shared;
+    private final Leadership leadership;
+    private final ArrayDeque<Mark> unsafe = new ArrayDeque<>(0);
+    private List<Runnable> waiting = List.of();
+    private boolean isMarkDue;
+    private long lastMark;
+    private long flushedHere;
+    private long safe;
+    private long position = -1;
+
+    /** Any thread may read. */
+    private long bytes;
+
+    Safety(ReplicaLoop shared, Leadership leadership) {
+        this.shared = shared;
+        this.leadership = leadership;
+    }
+
+    void appended(Stored message) {
+        bytes += message.message().bodyBytes();
+        if (message.persistent()) {
+            appendedUpTo(message.position());
+        }
+    }
+
+    /** The queue waits for its messages up to this position. */
+    void appendedUpTo(long last) {
+        position = Math.max(position, last);
+        requestMark();
+    }
+
+    void whenSafe(Runnable action) {
+        if (waiting.isEmpty()) {
+            waiting = new ArrayList<>();
+        }
+        waiting.add(action);
+        requestMark();
+    }
+
+    void requestMark() {
+        if (!isMarkDue) {
+            isMarkDue = true;
+            shared.markAtTurnEnd(this);
+        }
+    }
+
+    /** Ends this turn's records, on all replicas. */
+    Mark mark(long nanos) {
+        isMarkDue = false;
+        Mark mark = new Mark(++lastMark, position, bytes, shared.loop.nowMillis(), nanos, waiting);
+        waiting = List.of();
+        unsafe.add(mark);
+        for (FollowerSession follower : leadership.sessions()) {
+            follower.mark(mark);
+        }
+        leadership.reviewSoon();
+        return mark;
+    }
+
+    void flushedHere(Mark mark) {
+        flushedHere = mark.number;
+        advance();
+    }
+
+    /** Releases what has become safe. To be called when a replica has flushed, or the awaited ones have changed. */
+    void advance() {
+        long flushed = leadership.hasEnoughInSync() ? flushedHere : 0;
+        for (FollowerSession follower : leadership.sessions()) {
+            if (follower.isAwaited()) {
+                flushed = Math.min(flushed, follower.flushed());
+            }
+        }
+        while (!unsafe.isEmpty() && unsafe.element().number <= flushed) {
+            Mark mark = unsafe.remove();
+            safe = mark.number;
+            shared.counters.commits.increment();
+            shared.counters.commitNanos.add(shared.loop.nanoTime() - mark.nanos);
+            leadership.log().safe(mark.position);
+            mark.waiting.forEach(Runnable::run);
+        }
+    }
+
+    /** The number of the last mark that is safe. */
+    long safe() {
+        return safe;
+    }
+
+    long flushedHere() {
+        return flushedHere;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    @Nullable Mark oldestUnsafe() {
+        return unsafe.peek();
+    }
+}

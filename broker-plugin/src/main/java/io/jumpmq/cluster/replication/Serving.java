@@ -1,0 +1,201 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.queue.LogListener.Recovered;
+import io.jumpmq.broker.queue.QueueLeader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the queue itself on a leader's log: starts it from the store, and stops it while the leader cannot serve. */
+final class Serving {
+    /** A leader that reaches too few replicas for this long stops serving, so that clients stop waiting for it. */
+    private static final long CUT_OFF_MILLIS = 1_500;
+
+    /** Rule 9: a leader asks for a new epoch when this many positions are left, and stops when a sixteenth of them is. */
+    private static final long RESERVE_POSITIONS = 1L << 35;
+
+    private final ReplicaLoop shared;
+    private final Leadership leadership;
+    private final LocalReplica replica;
+    private @Nullable QueueLeader queue;
+    private @Nullable ReplicaSet set;
+    private boolean hasStarted;
+    private boolean hasResigned;
+
+    /** Positions up to here may have been delivered; null: the store knows. */
+    private @Nullable Long seen;
+
+    /** Above all positions that an earlier run of the queue has given. */
+    private long nextPosition;
+
+    /** The queue starts only in a later epoch than this: an earlier run has proposed its deletion, which could discard new messages. */
+    private long fencedEpoch = -1;
+
+    private boolean awaitsOrigins;
+    private boolean haveOriginsResumed;
+    private long cutOffSinceMillis;
+
+    Serving(ReplicaLoop shared, Leadership leadership, LocalReplica replica) {
+        this.shared = shared;
+        this.leadership = leadership;
+        this.replica = replica;
+    }
+
+    /** On the catalog's loop. */
+    void startUnreplicated() {
+        QueueLeader created = create();
+        hasStarted = true;
+        Recovered recovered =
+                shared.node.store().recovered(replica.storeId(), replica.queue().settings());
+        shared.loop.submit(found -> created.start(found, 0), recovered);
+    }
+
+    private QueueLeader create() {
+        QueueLeader created = shared.node.queues().lead(replica.queue(), replica.storeId(), leadership.log());
+        queue = created;
+        leadership.log().serve(created);
+        return created;
+    }
+
+    void adopt(ReplicaSet next, boolean isNewEpoch) {
+        if (set == null) {
+            boolean restartedAlone =
+                    next.epoch() == next.restartEpoch() || !next.leader().equals(shared.node.incarnation());
+            seen = restartedAlone ? null : next.seen();
+        }
+        set = next;
+        if (queue != null && isRunning()) {
+            if (isNewEpoch) {
+                queue.continueFrom(next.firstPosition());
+            }
+            queue.logEverything(isMoving(next));
+        }
+    }
+
+    private boolean isMoving(ReplicaSet current) {
+        return current.replicas().size() > 1 && !leadership.isQuorum();
+    }
+
+    void review(ReplicaSet current) {
+        if (hasResigned) {
+            return;
+        }
+        long positionsLeft =
+                current.lastPosition() - (queue != null && hasStarted ? queue.nextPosition() : nextPosition);
+        boolean isFenced = current.epoch() <= fencedEpoch;
+        if (positionsLeft < RESERVE_POSITIONS || isFenced) {
+            leadership
+                    .proposals()
+                    .propose(current, Kind.NEW_EPOCH, current.leader().node());
+        }
+        if (isCutOff(current) || positionsLeft < RESERVE_POSITIONS / 16) {
+            stop();
+        } else if (queue == null && !isFenced) {
+            start();
+        }
+    }
+
+    private boolean isCutOff(ReplicaSet current) {
+        int reached = 1;
+        for (FollowerSession follower : leadership.sessions()) {
+            reached += follower.lane().isOpen() ? 1 : 0;
+        }
+        long now = shared.loop.nowMillis();
+        if (reached >= current.minimum()) {
+            cutOffSinceMillis = 0;
+            return false;
+        } else if (cutOffSinceMillis == 0) {
+            cutOffSinceMillis = now;
+        }
+        boolean isOver = now - cutOffSinceMillis >= CUT_OFF_MILLIS;
+        if (!isOver) {
+            leadership.reviewSoon();
+        }
+        return isOver;
+    }
+
+    /** Messages that are known to be damaged are healed first, so that the queue has them in their places. */
+    private void start() {
+        QueueLeader created = create();
+        if (shared.node.store().damaged(replica.storeId()) == 0) {
+            recover(created);
+            return;
+        }
+        replica.log().inventory(inventory -> {
+            List<Long> damaged = new ArrayList<>();
+            inventory.damaged().forEach(damaged::add);
+            leadership.healing().heal(damaged, healed -> recover(created));
+        });
+    }
+
+    private void recover(QueueLeader created) {
+        replica.log().recover(replica.queue().settings(), found -> {
+            ReplicaSet current = set;
+            if (queue != created || current == null) {
+                return;
+            }
+            long delivered = seen == null ? found.seen() : Math.min(seen, found.last());
+            hasStarted = true;
+            created.logEverything(isMoving(current));
+            created.start(
+                    new Recovered(found.first(), found.last(), delivered, found.dead(), found.ready()),
+                    Math.max(nextPosition, current.firstPosition()));
+            leadership.review();
+        });
+    }
+
+    private boolean isRunning() {
+        return queue != null && hasStarted && !hasResigned;
+    }
+
+    /** Whether the queue may stop for a hand-over: by then, all nodes must keep what they would have to send again. */
+    boolean mayResign() {
+        QueueLeader running = queue;
+        if (running == null || !isRunning() || running.mayBeDeleted()) {
+            return false;
+        } else if (!awaitsOrigins) {
+            awaitsOrigins = true;
+            running.whenResumed(() -> haveOriginsResumed = true);
+        }
+        return haveOriginsResumed;
+    }
+
+    /** Stops the queue for a hand-over, and returns the position up to which it may have delivered. Confirms still follow. */
+    long resign() {
+        hasResigned = true;
+        return Objects.requireNonNull(queue).resign();
+    }
+
+    /** The hand-over has failed: the next review starts the queue again. */
+    void resume(long delivered) {
+        stop();
+        seen = delivered;
+        leadership.reviewSoon();
+    }
+
+    /** Stops the queue and fails what waits for it. The log keeps the messages. */
+    void stop() {
+        QueueLeader running = queue;
+        if (running == null) {
+            return;
+        }
+        if (running.mayBeDeleted() && set != null) {
+            fencedEpoch = set.epoch();
+        }
+        running.abandon();
+        if (hasStarted) {
+            nextPosition = running.nextPosition();
+            seen = Long.MAX_VALUE;
+        }
+        shared.node.queues().remove(replica.storeId());
+        leadership.log().serve(null);
+        queue = null;
+        awaitsOrigins = false;
+        haveOriginsResumed = false;
+        hasStarted = false;
+        hasResigned = false;
+    }
+}
