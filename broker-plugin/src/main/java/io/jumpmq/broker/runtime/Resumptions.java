@@ -3,6 +3,7 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.broker.queue.MessageLog;
@@ -17,9 +18,11 @@ import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.runtime.QueueMailbox.Hold;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,8 +75,14 @@ final class Resumptions {
         this.core = core;
         this.consumers = consumers;
         this.stamps = stamps;
-        this.roll = new ResumptionRoll(
-                loop, context.incarnation().node(), context.queues().placement()::visitors);
+        this.roll = new ResumptionRoll(loop, context.incarnation().node(), this::awaitedNodes);
+    }
+
+    /** The lanes of a node that has lost power stay open for a while, but the catalog already has it as down. */
+    private Set<NodeId> awaitedNodes() {
+        Set<NodeId> nodes = new HashSet<>(context.queues().placement().visitors());
+        context.commands().catalog().cluster().availability().down().forEach(nodes::remove);
+        return nodes;
     }
 
     /** The queue has recovered its messages. It waits for resumptions if another leader served its consumers before. */

@@ -2,6 +2,9 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LeaderUnderTest.Client;
 import java.io.IOException;
 import java.util.List;
@@ -76,6 +79,38 @@ class ClaimsTest {
         test.node.advance(20);
 
         assertThat(test.here.answers).hasSize(1);
+    }
+
+    @Test
+    void aNodeThatIsDownIsNotAwaited() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        List<NodeId> down = List.of(test.connect(2).origin.node());
+        test.node
+                .broker()
+                .catalog()
+                .apply(new Change.AvailabilityChanged(new NodeAvailability(1, down, List.of(), List.of())));
+        test.failOver();
+
+        test.here.resume();
+
+        assertThat(test.here.answers).hasSize(1);
+    }
+
+    @Test
+    void aLoadInFlightDoesNotBringBackAClaimedMessage() {
+        PagingTest.PagingLog log = new PagingTest.PagingLog();
+        QueueUnderTest test = new QueueUnderTest(Rules.plain().quorum(), log);
+        log.queue = test.queue;
+        test.publish("a", "b", "c", "d");
+        test.queue.pageOut(0);
+        assertThat(test.queue.awaitsLoad(false, test.now)).isTrue();
+
+        assertThat(test.queue.claim(log.kept.get(2L), null)).isPositive();
+        assertThat(test.queue.claim(log.kept.get(2L), null)).isEqualTo(Resumed.REFUSED);
+        test.consume("other", 0);
+        log.answerAll(test.now);
+
+        assertThat(test.channel.bodies()).containsExactly("a", "b", "d");
     }
 
     @Test
