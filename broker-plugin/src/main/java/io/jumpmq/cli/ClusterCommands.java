@@ -240,7 +240,7 @@ final class ClusterCommands {
                 ClusterMoveCommand.left(move));
     }
 
-    private static String line(String[] row, List<String[]> rows) {
+    static String line(String[] row, List<String[]> rows) {
         StringBuilder line = new StringBuilder();
         for (int column = 0; column < row.length; column++) {
             int at = column;

@@ -70,6 +70,11 @@ final class LiveRing {
         return get(path("nodes"));
     }
 
+    /** The cluster's routers, with how far each has followed the catalog. */
+    JsonNode routers() {
+        return client.get(ManagementClient.path("routers"));
+    }
+
     /** The weights that its bindings have, by the names of {@link RingFile}. */
     Map<String, Integer> bindings() {
         Map<String, Integer> weights = new LinkedHashMap<>();

@@ -47,6 +47,9 @@ final class RingSetCommand implements Callable<Integer> {
     private final MoveConsent consent = new MoveConsent();
 
     @Mixin
+    private final RouterWait routers = new RouterWait();
+
+    @Mixin
     private final BrokerOptions broker = new BrokerOptions();
 
     @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
@@ -65,6 +68,7 @@ final class RingSetCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        routers.check(file == null);
         WantedWeights wanted = WantedWeights.of(file, arguments, List.of());
         if (file != null) {
             RingPlan<String> plan = RingArguments.plan(current(file), wanted.weights());
@@ -87,7 +91,7 @@ final class RingSetCommand implements Callable<Integer> {
         console.print(RingReport.plan(wanted.exchange(), plan, format));
         ring.health(plan.change()).warnOf(plan.change(), console);
         if (dryRun || plan.commands().isEmpty()) {
-            return JumpMqCommand.OK;
+            return dryRun ? JumpMqCommand.OK : routers.await(ring, console, format);
         }
         if (!consent.given(console, plan.change().movement().total())) {
             return JumpMqCommand.NO;
@@ -96,7 +100,7 @@ final class RingSetCommand implements Callable<Integer> {
         if (format == Format.text) {
             console.print("Done: epoch " + ring.state().epoch() + ".\n" + RingReport.nodes(done));
         }
-        return JumpMqCommand.OK;
+        return routers.await(ring, console, format);
     }
 
     private RingState<String> current(Path path) {

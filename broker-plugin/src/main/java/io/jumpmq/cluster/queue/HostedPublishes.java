@@ -36,6 +36,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
     private final Loop loop;
     private final Outbox outbox;
     private final MessageReader reader;
+    private final RouteCheck routes;
     private final ConfirmWindow window = new ConfirmWindow();
     private final Publication.Settlement settlement = this::onSettled;
     /** The outcomes that are not acceptances, until they are sent. */
@@ -59,6 +60,11 @@ final class HostedPublishes implements ConfirmWindow.Output {
         this.loop = loop;
         this.outbox = outbox;
         this.reader = new MessageReader(formats);
+        this.routes = new RouteCheck(broker);
+    }
+
+    RouteCheck routes() {
+        return routes;
     }
 
     void publish(long id, QueuePort queue, ByteBuf in) {
@@ -85,7 +91,11 @@ final class HostedPublishes implements ConfirmWindow.Output {
         int unconfirmed = Awaited.unconfirmed(in.readUnsignedByte());
         Publication publication = new Publication(reader.read(in), nextNumber(), unconfirmed, 1, loop, settlement);
         count(id, leader, in.readerIndex() - start);
-        leader.publish(loop, new NumberedPublish(origin, number, resent, publication));
+        if (routes.refuses(id, leader, publication.message())) {
+            onSettled(publication, PublishOutcome.STALE);
+        } else {
+            leader.publish(loop, new NumberedPublish(origin, number, resent, publication));
+        }
         outbox.wake();
     }
 
@@ -99,7 +109,13 @@ final class HostedPublishes implements ConfirmWindow.Output {
     private void publish(long id, QueuePort queue, Message message, int awaited, long number, int bytes) {
         count(id, queue, bytes);
         if (awaited != Awaited.NOT) {
-            queue.publish(loop, new Publication(message, number, Awaited.unconfirmed(awaited), 1, loop, settlement));
+            Publication publication =
+                    new Publication(message, number, Awaited.unconfirmed(awaited), 1, loop, settlement);
+            if (routes.refuses(id, queue, message)) {
+                onSettled(publication, PublishOutcome.STALE);
+            } else {
+                queue.publish(loop, publication);
+            }
         } else {
             queue.publish(loop, message);
             window.settle(number, true);

@@ -20,6 +20,9 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /** An extension that the home sends first on each lane: its {@link #PROTOCOL} version. Version 1 does not send it. */
     static final int HELLO = 1;
 
+    /** An extension from a router: see {@link RouteCheck}. */
+    static final int ROUTED_AT = 2;
+
     /**
      * Version 2 adds {@link Order#INTERRUPT}, {@link Order#DELETE} and {@link Settlement#DEFER}; version 3 adds {@link Order#RESUME} and
      * the orders after it.

@@ -108,6 +108,14 @@ final class QueueHost implements LaneHandler {
     }
 
     @Override
+    public boolean extended(int extension, ByteBuf content) {
+        if (extension == Numbers.ROUTED_AT) {
+            publishes.routes().read(content);
+        }
+        return extension == Numbers.ROUTED_AT;
+    }
+
+    @Override
     public void writable() {
         outbox.goOn();
     }

@@ -43,6 +43,7 @@ public final class ApiRoutes {
         new ControlResources(control, node).addTo(routes);
         new NodeResources(node, gathering, control).addTo(routes);
         new ClusterResources(node, control, queues).addTo(routes);
+        new RouterResources(node).addTo(routes);
     }
 
     /** Adds the routes that remain while the broker is stopped. */

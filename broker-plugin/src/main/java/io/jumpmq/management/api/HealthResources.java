@@ -84,7 +84,8 @@ final class HealthResources {
     }
 
     private Answer inService() {
-        String whyNot = node.availability().whyNot();
+        String cutOff = node.broker().routers().whyCutOff();
+        String whyNot = cutOff.isEmpty() ? node.availability().whyNot() : cutOff;
         return whyNot.isEmpty() ? Answer.of(ok()) : Answer.unhealthy(failed(whyNot));
     }
 

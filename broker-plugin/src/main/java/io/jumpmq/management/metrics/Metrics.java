@@ -26,6 +26,7 @@ final class Metrics {
     private final RingMetrics rings;
     private final StoreMetrics store;
     private final ClusterMetrics cluster;
+    private final RouterMetrics routers;
     private final ReplicationMetrics replication;
     private final DropCounters drops;
     private final boolean stores;
@@ -39,6 +40,7 @@ final class Metrics {
         this.rings = new RingMetrics(node);
         this.store = new StoreMetrics(node.broker().store());
         this.cluster = new ClusterMetrics(node);
+        this.routers = new RouterMetrics(node.broker());
         this.replication = new ReplicationMetrics(node);
         this.drops = node.broker().counters().drops();
         this.stores = node.dataDirectory() != null;
@@ -89,6 +91,7 @@ final class Metrics {
         rings.addTo(own);
         node.addOwnTo(own);
         cluster.addTo(own);
+        routers.addTo(own);
         replication.addOwnTo(own);
         MessageMetrics.addDrops(own, drops);
         if (stores) {

@@ -13,6 +13,7 @@ import { overviewPage } from "./overview.js";
 import { policiesPage } from "./policies.js";
 import { queuePage, queuesPage } from "./queues.js";
 import { ringPage, ringsPage } from "./ring.js";
+import { routersPage } from "./routers.js";
 import { userPage, usersPage } from "./users.js";
 import { vhostsPage } from "./vhosts.js";
 
@@ -25,6 +26,7 @@ const THEMES = ["auto", "light", "dark"];
 const PAGES = {
     overview: { title: "Overview", list: overviewPage },
     nodes: { title: "Nodes", list: nodesPage, one: nodePage, names: 1, tags: ["administrator", "monitoring"] },
+    routers: { title: "Routers", list: routersPage, tags: ["administrator", "monitoring"] },
     rings: { title: "Rings", list: ringsPage, one: ringPage, names: 2 },
     connections: { title: "Connections", list: connectionsPage, one: connectionPage, names: 1 },
     channels: { title: "Channels", list: channelsPage, one: channelPage, names: 1 },

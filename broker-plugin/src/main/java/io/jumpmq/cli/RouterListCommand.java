@@ -1,0 +1,56 @@
+package io.jumpmq.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.http.Connect;
+import io.jumpmq.cli.http.ManagementClient;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code jumpmq router list}. */
+@Command(
+        name = "list",
+        description = "Lists the cluster's routers. LAG is the number of catalog log entries that a router lacks.",
+        mixinStandardHelpOptions = true)
+public final class RouterListCommand implements Callable<Integer> {
+    private static final List<String> FIELDS = List.of("name", "state", "region", "lag", "address", "version");
+
+    private final Console console;
+
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
+    private Format format = Format.text;
+
+    @Mixin
+    private final Connect connect = new Connect();
+
+    public RouterListCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        JsonNode routers = ClusterCommands.client(connect).get(ManagementClient.path("routers"));
+        console.print(format == Format.json ? Json.pretty(routers) : text(routers));
+        return JumpMqCommand.OK;
+    }
+
+    private static String text(JsonNode routers) {
+        if (routers.isEmpty()) {
+            return "There are no routers. Start one with 'jumpmq router --join HOST:PORT'.\n";
+        }
+        List<String[]> rows = new ArrayList<>();
+        rows.add(FIELDS.stream().map(field -> field.toUpperCase(Locale.ROOT)).toArray(String[]::new));
+        for (JsonNode router : routers) {
+            rows.add(FIELDS.stream()
+                    .map(field -> router.path(field).asText())
+                    .map(text -> text.isEmpty() ? "-" : text)
+                    .toArray(String[]::new));
+        }
+        return rows.stream().map(row -> ClusterCommands.line(row, rows)).collect(Collectors.joining());
+    }
+}

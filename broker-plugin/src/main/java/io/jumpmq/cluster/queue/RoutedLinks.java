@@ -1,0 +1,114 @@
+package io.jumpmq.cluster.queue;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.runtime.Forwarder;
+import io.jumpmq.cluster.link.Lane;
+import io.jumpmq.cluster.link.LaneAcceptor;
+import io.jumpmq.cluster.link.LaneHandler;
+import io.jumpmq.cluster.link.Links;
+import io.jumpmq.cluster.link.Links.Service;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.function.Function;
+
+/**
+ * A router's links to queues. Before each batch, a lane tells the node's {@link RouteCheck} by which rings the publishes in
+ * flight were routed, if that has changed.
+ */
+public record RoutedLinks(Links links, Function<Loop, Forwarder> forwarders) implements Links {
+    @Override
+    public void serve(Service service, LaneAcceptor acceptor) {
+        links.serve(service, acceptor);
+    }
+
+    @Override
+    public void open(NodeId peer, Service service, int there, Loop loop, LaneHandler handler) {
+        links.open(peer, service, there, loop, new Handler(handler, forwarders.apply(loop)));
+    }
+
+    @Override
+    public void open(String host, int port, Loop loop, LaneHandler handler) {
+        links.open(host, port, loop, handler);
+    }
+
+    @Override
+    public long ignored() {
+        return links.ignored();
+    }
+
+    private record Handler(LaneHandler handler, Forwarder forwarder) implements LaneHandler {
+        @Override
+        public void opened(Lane lane) {
+            handler.opened(new RoutedLane(lane, forwarder));
+        }
+
+        @Override
+        public void received(ByteBuf message) {
+            handler.received(message);
+        }
+
+        @Override
+        public boolean extended(int extension, ByteBuf content) {
+            return handler.extended(extension, content);
+        }
+
+        @Override
+        public void writable() {
+            handler.writable();
+        }
+
+        @Override
+        public void closed(String reason) {
+            handler.closed(reason);
+        }
+    }
+
+    private static final class RoutedLane implements Lane {
+        private final Lane lane;
+        private final Forwarder forwarder;
+        private long routedAt = -1;
+        private long round;
+
+        RoutedLane(Lane lane, Forwarder forwarder) {
+            this.lane = lane;
+            this.forwarder = forwarder;
+        }
+
+        @Override
+        public void send(ByteBuf message) {
+            if (forwarder.routedAt() != routedAt || forwarder.round() != round) {
+                routedAt = forwarder.routedAt();
+                round = forwarder.round();
+                lane.extend(Numbers.ROUTED_AT, Unpooled.copyLong(routedAt, round));
+            }
+            lane.send(message);
+        }
+
+        @Override
+        public Incarnation peer() {
+            return lane.peer();
+        }
+
+        @Override
+        public void extend(int extension, ByteBuf content) {
+            lane.extend(extension, content);
+        }
+
+        @Override
+        public boolean isWritable() {
+            return lane.isWritable();
+        }
+
+        @Override
+        public long unsentBytes() {
+            return lane.unsentBytes();
+        }
+
+        @Override
+        public void close(String reason) {
+            lane.close(reason);
+        }
+    }
+}
