@@ -35,6 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,6 +87,7 @@ final class ClusterMembership implements Membership {
             String version,
             EventLoops loops,
             DiskStore store,
+            LongSupplier diskFreeBytes,
             List<MessageFormat> formats,
             CompletableFuture<?> givenUp)
             throws IOException {
@@ -109,6 +111,8 @@ final class ClusterMembership implements Membership {
                 settings.timeouts());
         node.follow(feed::applied);
         queues = new ClusterQueues(incarnation, loops.loops(), formats, new DeferredLinks(links, begun));
+        node.controller()
+                .measureDisk(() -> diskFreeBytes.getAsLong() - store.messages().diskLimitBytes());
         rediscovery = new Rediscovery(settings.discovery(), node);
     }
 
@@ -151,6 +155,7 @@ final class ClusterMembership implements Membership {
             throws IOException {
         begun.complete(null);
         broker.commands().replicateQueues(settings.replication().groupSize());
+        queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
         queues.serve(broker, self.name());
         RunningBroker.onLoop(catalogLoop, () -> {
             node.share(broker);

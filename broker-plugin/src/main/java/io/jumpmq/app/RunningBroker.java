@@ -261,11 +261,18 @@ final class RunningBroker implements AutoCloseable {
             throws IOException {
         if (settings.cluster == null) {
             return null;
-        } else if (store == null) {
+        } else if (store == null || settings.dataDirectory == null) {
             throw new IllegalArgumentException("a cluster node needs a data directory for its Raft state");
         }
         return new ClusterMembership(
-                settings.cluster, settings.nodeName, version(), loops, store, formats(settings), settings.givenUp);
+                settings.cluster,
+                settings.nodeName,
+                version(),
+                loops,
+                store,
+                settings.dataDirectory.toFile()::getUsableSpace,
+                formats(settings),
+                settings.givenUp);
     }
 
     private static void recover(JumpMq.Builder settings, Broker broker, @Nullable DiskStore store, StartReport report)

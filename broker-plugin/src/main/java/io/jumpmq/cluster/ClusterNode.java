@@ -15,6 +15,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.cluster.control.Controller;
+import io.jumpmq.cluster.control.Heartbeat;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.value.AmqpException;
@@ -96,7 +97,7 @@ public final class ClusterNode {
         this.introductions = new Introductions(rpc, log, voting);
         this.addresses = new AddressBook(wiring.self, rpc, () -> log.catalog().cluster());
         this.evictions = new Evictions(loop, log, peers::isReachable, timeouts.exclusiveQueueMillis());
-        this.controller = new Controller(wiring.incarnation, loop, new ControllerHost(log, peers, status));
+        this.controller = new Controller(wiring.incarnation, loop, new ControllerHost(log, peers));
         this.admin = new ClusterAdmin(wiring, log, status, waits, voting, rpc);
     }
 
@@ -292,8 +293,8 @@ public final class ClusterNode {
         }
 
         @Override
-        public void heartbeat(Incarnation node, List<Incarnation> lost) {
-            controller.heard(node, lost);
+        public void heartbeat(Incarnation node, Heartbeat heartbeat) {
+            controller.heard(node, heartbeat);
         }
 
         @Override

@@ -2,11 +2,11 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.cluster.Member;
-import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.control.Controller;
-import java.util.List;
+import io.jumpmq.cluster.control.Heartbeat;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Connects the {@link Controller} to this node's log and peers, and logs what it reports. On the catalog's loop. */
-record ControllerHost(ClusterCatalogLog log, Peers peers, PeerStatus status) implements Controller.Host {
+record ControllerHost(ClusterCatalogLog log, Peers peers) implements Controller.Host {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
     @Override
@@ -45,13 +45,16 @@ record ControllerHost(ClusterCatalogLog log, Peers peers, PeerStatus status) imp
     }
 
     @Override
-    public boolean hasDiskAlarm(NodeId node) {
-        return status.hasDiskAlarm(node);
+    public void sendHeartbeat(NodeId to, Heartbeat heartbeat) {
+        peers.send(to, heartbeat);
     }
 
     @Override
-    public void sendHeartbeat(NodeId to, List<Incarnation> lost) {
-        peers.heartbeat(to, lost);
+    public void lacksDiskSpace(QueueRecord queue) {
+        LOG.warn(
+                "Cannot add a replica to {}: no node has free disk space for twice its size. Free disk space or consume its"
+                        + " messages; the node retries every minute",
+                queue);
     }
 
     @Override

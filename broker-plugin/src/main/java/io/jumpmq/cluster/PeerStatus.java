@@ -4,7 +4,6 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Load;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
-import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import java.util.Comparator;
@@ -83,13 +82,6 @@ final class PeerStatus implements AppliedWaits.Members {
     String alarm(NodeId node) {
         Report report = reports.get(node);
         return report == null ? "" : report.status.alarm();
-    }
-
-    /** Whether a node, which may be this one, has last reported that it is low on disk space. */
-    boolean hasDiskAlarm(NodeId node) {
-        Report report = reports.get(node);
-        Peers.Status status = node.equals(self.node()) ? sent : report == null ? null : report.status;
-        return status != null && status.load().alarms().contains(Congestion.DISK);
     }
 
     private String ownAlarm() {

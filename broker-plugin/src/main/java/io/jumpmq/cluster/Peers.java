@@ -4,6 +4,7 @@ import io.jumpmq.broker.Load;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.control.Heartbeat;
 import io.jumpmq.cluster.link.Fragments;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneAcceptor;
@@ -49,8 +50,7 @@ final class Peers {
         /** As of this entry of the log, this node is no member of the cluster: or not yet. */
         void forgotten(long index);
 
-        /** A node is running, and has lost these others. */
-        void heartbeat(Incarnation node, List<Incarnation> lost);
+        void heartbeat(Incarnation node, Heartbeat heartbeat);
 
         /** A lane was opened or lost. */
         void reachabilityChanged();
@@ -147,20 +147,13 @@ final class Peers {
     }
 
     /** Only once the cluster replicates queues: older nodes do not know it. It is sent on a busy lane too. */
-    void heartbeat(NodeId to, List<Incarnation> lost) {
+    void send(NodeId to, Heartbeat heartbeat) {
         Lane lane = lane(to);
         if (lane != null) {
             ByteBuf out = Fragments.newMessage().writeByte(HEARTBEAT);
-            Wire.writeList(
-                    out,
-                    lost,
-                    (into, one) -> Wire.writeUuid(into, one.node().value()).writeLong(one.number()));
+            heartbeat.write(out);
             Fragments.send(lane, out);
         }
-    }
-
-    private static Incarnation readIncarnation(ByteBuf in) {
-        return new Incarnation(NodeId.of(in.readLong(), in.readLong()), in.readLong());
     }
 
     private void send(NodeId to, ByteBuf message) {
@@ -177,7 +170,7 @@ final class Peers {
             case STATUS -> listener.status(from, new Status(in.readLong(), Wire.readString(in), LoadCodec.read(in)));
             case AWAIT -> listener.awaits(from.node(), in.readLong());
             case FORGOTTEN -> listener.forgotten(in.readLong());
-            case HEARTBEAT -> listener.heartbeat(from, Wire.readList(in, Peers::readIncarnation));
+            case HEARTBEAT -> listener.heartbeat(from, Heartbeat.read(in));
             default -> throw new IllegalArgumentException("unknown message type");
         }
     }

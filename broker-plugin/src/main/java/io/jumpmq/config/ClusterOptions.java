@@ -80,8 +80,8 @@ public final class ClusterOptions {
             Kind.truth(),
             true,
             "Whether a quorum queue with too few replicas gets more, for example after a node joins or is forgotten."
-                    + " No replica is dropped for being unreachable. The cluster leader's value applies, so set it on all"
-                    + " nodes.");
+                    + " No replica is dropped for being unreachable. The value on a queue's leader applies, so set it on"
+                    + " all nodes.");
 
     public static final Option<Long> CATCH_UP_RATE = new Option<>(
             "cluster.catch_up_rate",

@@ -86,7 +86,7 @@ final class ReplicaDraft {
             }
             case NEW_EPOCH -> lead(leader.node());
             case GROW -> {
-                if (!has(node) && plan.hasStarted(node) && replicas.size() < queue.targetReplicas()) {
+                if (!has(node) && replicas.size() < queue.targetReplicas() && plan.reserveCatchUp(node)) {
                     add(node);
                 }
             }

@@ -15,20 +15,23 @@ import java.util.TreeSet;
  * placement or policy changes, and added again afterwards. On the catalog's loop.
  */
 public final class ReplicaIndex {
+    /** A node gets no replica by reconciliation while this many are catching up on it. */
+    public static final int CATCH_UPS_PER_NODE = 2;
+
     private static final Comparator<QueueRecord> BY_ID = Comparator.comparingLong(QueueRecord::id);
+    private static final Comparator<QueueRecord> FEWEST_FIRST = Comparator.<QueueRecord>comparingInt(
+                    queue -> Objects.requireNonNull(queue.replicas()).replicas().size())
+            .thenComparing(BY_ID);
 
     private static final class OnNode {
         int homes;
         int replicas;
         final Set<QueueRecord> outOfSync = new TreeSet<>(BY_ID);
-        final Set<QueueRecord> awaitedAsSuccessor = new TreeSet<>(BY_ID);
+        final Set<QueueRecord> belowTarget = new TreeSet<>(FEWEST_FIRST);
         final Set<QueueRecord> handingOver = new TreeSet<>(BY_ID);
     }
 
     private final Map<NodeId, OnNode> nodes = new HashMap<>();
-    private final Set<QueueRecord> belowTarget = new TreeSet<>(Comparator.<QueueRecord>comparingInt(
-                    queue -> Objects.requireNonNull(queue.replicas()).replicas().size())
-            .thenComparing(BY_ID));
     private int oldMoves;
     private long changes;
 
@@ -57,13 +60,11 @@ public final class ReplicaIndex {
                 update(on(node).outOfSync, queue, step);
             }
         }
-        NodeId successor = set.successor();
-        if (successor != null) {
-            update(on(successor).awaitedAsSuccessor, queue, step);
+        if (set.successor() != null) {
             update(home.handingOver, queue, step);
         }
         if (set.replicas().size() < queue.targetReplicas()) {
-            update(belowTarget, queue, step);
+            update(home.belowTarget, queue, step);
         }
     }
 
@@ -89,24 +90,25 @@ public final class ReplicaIndex {
         return on(node).replicas;
     }
 
-    /** The queues whose replica on this node is not in sync. */
-    public Collection<QueueRecord> outOfSyncOn(NodeId node) {
-        return Collections.unmodifiableSet(on(node).outOfSync);
-    }
-
-    /** The queues that are to be handed over to this node. */
-    public Collection<QueueRecord> handingOverTo(NodeId node) {
-        return Collections.unmodifiableSet(on(node).awaitedAsSuccessor);
+    /** How many more replicas may begin to catch up on a node. One whose leader is out of reach does not count. */
+    public int freeCatchUps(NodeId node, NodeAvailability availability) {
+        long catchingUp = on(node).outOfSync.stream()
+                .map(queue -> Objects.requireNonNull(queue.replicas()))
+                .filter(set ->
+                        set.hasLeader() && availability.connects(set.leader().node(), node))
+                .limit(CATCH_UPS_PER_NODE)
+                .count();
+        return CATCH_UPS_PER_NODE - (int) catchingUp;
     }
 
     /** The queues that this node leads and is to hand over. */
-    public Collection<QueueRecord> handingOverFrom(NodeId node) {
+    public Collection<QueueRecord> handingOver(NodeId node) {
         return Collections.unmodifiableSet(on(node).handingOver);
     }
 
-    /** The queues with fewer replicas than their target; those with the fewest come first. */
-    public Collection<QueueRecord> belowTarget() {
-        return Collections.unmodifiableSet(belowTarget);
+    /** The queues that this node leads which have fewer replicas than their target; those with the fewest come first. */
+    public Collection<QueueRecord> belowTarget(NodeId node) {
+        return Collections.unmodifiableSet(on(node).belowTarget);
     }
 
     /** Whether a move that began before {@link ClusterRecord#REPLICATION} is still running. */

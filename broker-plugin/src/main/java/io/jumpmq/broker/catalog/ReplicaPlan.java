@@ -23,6 +23,7 @@ final class ReplicaPlan {
     private final List<Change> changes = new ArrayList<>();
     private final Set<QueueRecord> changed = new HashSet<>();
     private final Map<NodeId, Integer> gainedLeads = new HashMap<>();
+    private final Map<NodeId, Integer> catchUps = new HashMap<>();
     private long highestStoreId;
     private @Nullable Incarnation starting;
 
@@ -113,8 +114,11 @@ final class ReplicaPlan {
                 : Objects.requireNonNull(catalog.incarnation(node));
     }
 
-    boolean hasStarted(NodeId node) {
-        return catalog.cluster().member(node) != null && catalog.incarnation(node) != null;
+    /** Reserves one of a started member's free catch-ups, if it has any. */
+    boolean reserveCatchUp(NodeId node) {
+        return catalog.cluster().member(node) != null
+                && catalog.incarnation(node) != null
+                && catchUps.merge(node, 1, Integer::sum) <= catalog.replicas().freeCatchUps(node, availability);
     }
 
     long newStoreId() {

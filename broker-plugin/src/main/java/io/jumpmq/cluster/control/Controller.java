@@ -3,6 +3,7 @@ package io.jumpmq.cluster.control;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
@@ -15,19 +16,26 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the catalog in step with the state of the nodes. It compares the two after each event and each heartbeat, and proposes the
  * difference, so a proposal that is lost or stale needs no handling of its own. While nothing is wrong, that costs the same for any
- * number of queues. On the catalog's loop.
+ * number of queues.
+ *
+ * <p>The catalog's leader reports which nodes are down. Each node reports its own drain, and grows the queues that it leads. On the
+ * catalog's loop.
  */
 public final class Controller {
     private static final long HEARTBEAT_MILLIS = 250;
 
     /** A move survives a restart of its target, but not a longer absence. */
-    static final long MOVE_TIMEOUT_MILLIS = 60_000;
+    private static final long MOVE_TIMEOUT_MILLIS = 60_000;
+
+    /** Queue sizes and disk space change without an event, so a reconciliation is repeated this often. */
+    private static final long PERIOD_MILLIS = 60_000;
 
     /** The node that a controller runs on. */
     public interface Host {
@@ -45,17 +53,17 @@ public final class Controller {
         /** False while this node cannot apply the log: it would not learn that it leads a queue, so it sends no heartbeats. */
         boolean followsLog();
 
-        boolean hasDiskAlarm(NodeId node);
+        void sendHeartbeat(NodeId to, Heartbeat heartbeat);
 
-        /** Sends a heartbeat, which names the incarnations that this node has lost. */
-        void sendHeartbeat(NodeId to, List<Incarnation> lost);
+        /** Reports that a queue gets no further replica for lack of disk space. Called at most once a minute. */
+        void lacksDiskSpace(QueueRecord queue);
 
         /** Proposes a command, and answers whether it was committed. */
         void propose(Command command, Consumer<Boolean> answer);
     }
 
     /** All that the result of a reconciliation depends on. */
-    private record Inputs(long queueChanges, long availability, List<NodeId> targets, List<NodeId> gone) {}
+    private record Inputs(long queueChanges, long availability, List<NodeId> targets, List<NodeId> gone, long period) {}
 
     private final Incarnation self;
     private final Loop loop;
@@ -66,7 +74,9 @@ public final class Controller {
     private final Set<Class<?>> inFlight = new HashSet<>();
 
     private BooleanSupplier isDrained = () -> false;
+    private LongSupplier spareDiskBytes = () -> Long.MAX_VALUE;
     private boolean growsQueues = true;
+    private long warnedPeriod;
     private @Nullable Inputs reconciled;
     private boolean isUpdateDue;
     private boolean isRunning;
@@ -78,9 +88,14 @@ public final class Controller {
         this.detector = new FailureDetector(self);
     }
 
-    /** Sets whether queues with too few replicas get more while this node leads the catalog. */
+    /** Sets whether the queues that this node leads get more replicas if they have too few. */
     public void growQueues(boolean grows) {
         growsQueues = grows;
+    }
+
+    /** Sets the source of how much this node can store before its disk alarm. */
+    public void measureDisk(LongSupplier spareBytes) {
+        spareDiskBytes = spareBytes;
     }
 
     /** Keeps this node marked as drained for as long as the condition holds. */
@@ -106,15 +121,15 @@ public final class Controller {
             detector.advance(loop.nowMillis(), host.leader() != null);
             update();
             if (host.followsLog()) {
-                List<Incarnation> lost = detector.lost();
-                others().forEach(other -> host.sendHeartbeat(other.node(), lost));
+                Heartbeat heartbeat = new Heartbeat(detector.lost(), spareDiskBytes.getAsLong());
+                others().forEach(other -> host.sendHeartbeat(other.node(), heartbeat));
             }
         }
     }
 
     /** Another node's heartbeat has arrived. */
-    public void heard(Incarnation from, List<Incarnation> lost) {
-        detector.heard(from, lost);
+    public void heard(Incarnation from, Heartbeat heartbeat) {
+        detector.heard(from, heartbeat);
     }
 
     /** The catalog, its leader or a connection has changed. */
@@ -137,13 +152,15 @@ public final class Controller {
                 .filter(node -> !host.isConnected(node))
                 .forEach(detector::disconnected);
         NodeAvailability agreed = host.catalog().cluster().availability();
-        boolean drains = isDrained.getAsBoolean();
-        if (drains != agreed.isDrained(self.node())
-                && self.equals(host.catalog().incarnation(self.node()))) {
-            propose(new Command.DrainNode(self.node(), drains));
-        }
         if (self.node().equals(host.leader())) {
-            control(agreed);
+            reportReach(agreed);
+        }
+        if (self.equals(host.catalog().incarnation(self.node())) && host.leader() != null) {
+            boolean drains = isDrained.getAsBoolean();
+            if (drains != agreed.isDrained(self.node())) {
+                propose(new Command.DrainNode(self.node(), drains));
+            }
+            reconcile(agreed);
         }
     }
 
@@ -156,11 +173,9 @@ public final class Controller {
     }
 
     /** A leader that has lost its majority is the one that is cut off, and reports nothing. */
-    private void control(NodeAvailability agreed) {
+    private void reportReach(NodeAvailability agreed) {
         NodeAvailability seen = detector.correct(agreed);
-        if (seen.equals(agreed)) {
-            reconcile(agreed);
-        } else if (host.isMajority(seen::isUp)) {
+        if (!seen.equals(agreed) && host.isMajority(seen::isUp)) {
             propose(new Command.ReportReach(agreed.version(), seen.down(), seen.cuts()));
         }
     }
@@ -168,20 +183,30 @@ public final class Controller {
     private void reconcile(NodeAvailability availability) {
         Catalog catalog = host.catalog();
         List<NodeId> targets = catalog.startedMembers().stream()
-                .filter(node -> growsQueues && availability.isEligible(node) && !host.hasDiskAlarm(node))
+                .filter(node -> growsQueues && availability.isEligible(node))
+                .filter(node -> availability.connects(self.node(), node) && detector.spareDiskBytes(node) > 0)
                 .toList();
         List<NodeId> gone = availability.down().stream()
                 .filter(node -> detector.silentMillis(node) >= MOVE_TIMEOUT_MILLIS)
                 .toList();
-        Inputs inputs = new Inputs(catalog.replicas().changes(), availability.version(), targets, gone);
+        long period = loop.nowMillis() / PERIOD_MILLIS;
+        Inputs inputs = new Inputs(catalog.replicas().changes(), availability.version(), targets, gone, period);
         if (inputs.equals(reconciled) || inFlight.contains(Command.ChangeReplicas.class)) {
             return;
         }
-        List<ReplicaRequest> requests = new ArrayList<>(Reconciliation.grow(catalog, targets));
-        gone.forEach(node -> requests.addAll(Reconciliation.cancelMovesTo(catalog, node)));
         reconciled = inputs;
+        Reconciliation steps = new Reconciliation(catalog, self.node());
+        List<ReplicaRequest> requests = new ArrayList<>(steps.cancelMovesTo(gone));
+        requests.addAll(steps.grow(targets, detector::spareDiskBytes, queue -> warn(queue, period)));
         if (!requests.isEmpty()) {
             propose(new Command.ChangeReplicas(requests));
+        }
+    }
+
+    private void warn(QueueRecord tooLarge, long period) {
+        if (warnedPeriod != period) {
+            warnedPeriod = period;
+            host.lacksDiskSpace(tooLarge);
         }
     }
 

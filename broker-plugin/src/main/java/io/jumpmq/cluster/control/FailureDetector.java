@@ -17,7 +17,7 @@ import java.util.Map;
  * <p>Silence counts only while this node runs: its own pause says nothing about the others.
  */
 final class FailureDetector {
-    static final long SILENCE_MILLIS = 2_000;
+    private static final long SILENCE_MILLIS = 2_000;
 
     /** A longer gap between two calls is a stall of this process, and counts as no more than this. */
     private static final long MAX_STEP_MILLIS = 500;
@@ -27,10 +27,14 @@ final class FailureDetector {
         boolean wasHeard;
         boolean isDisconnected;
         long silentMillis;
-        List<Incarnation> lost = List.of();
+        Heartbeat last = Heartbeat.NONE;
 
         Peer(Incarnation incarnation) {
             this.incarnation = incarnation;
+        }
+
+        boolean hasLost(Incarnation other) {
+            return last.lost().contains(other);
         }
 
         boolean isLost() {
@@ -65,13 +69,13 @@ final class FailureDetector {
         }
     }
 
-    void heard(Incarnation from, List<Incarnation> lost) {
+    void heard(Incarnation from, Heartbeat heartbeat) {
         Peer peer = peers.get(from.node());
         if (peer != null && peer.incarnation.equals(from)) {
             peer.wasHeard = true;
             peer.isDisconnected = false;
             peer.silentMillis = 0;
-            peer.lost = lost;
+            peer.last = heartbeat;
         }
     }
 
@@ -83,7 +87,7 @@ final class FailureDetector {
         }
     }
 
-    /** The content of this node's heartbeat. */
+    /** The nodes that this one no longer hears. */
     List<Incarnation> lost() {
         return peers.values().stream()
                 .filter(Peer::isLost)
@@ -96,6 +100,12 @@ final class FailureDetector {
         return peer == null ? 0 : peer.silentMillis;
     }
 
+    /** As of a node's last heartbeat; 0 without one. */
+    long spareDiskBytes(NodeId node) {
+        Peer peer = peers.get(node);
+        return peer == null ? 0 : peer.last.spareDiskBytes();
+    }
+
     /** The agreed availability, corrected by what this node knows. A node that it has no evidence about stays as it is. */
     NodeAvailability correct(NodeAvailability agreed) {
         List<NodeId> down = new ArrayList<>();
@@ -103,12 +113,12 @@ final class FailureDetector {
         List<NodeAvailability.Cut> cuts = new ArrayList<>();
         for (Peer peer : peers.values()) {
             NodeId node = peer.incarnation.node();
-            if (peer.isLost() || peer.lost.contains(self) || (!peer.wasHeard && !agreed.isUp(node))) {
+            if (peer.isLost() || peer.hasLost(self) || (!peer.wasHeard && !agreed.isUp(node))) {
                 down.add(node);
                 continue;
             }
             for (Peer other : up) {
-                if (peer.lost.contains(other.incarnation) || other.lost.contains(peer.incarnation)) {
+                if (peer.hasLost(other.incarnation) || other.hasLost(peer.incarnation)) {
                     cuts.add(NodeAvailability.Cut.between(node, other.incarnation.node()));
                 }
             }

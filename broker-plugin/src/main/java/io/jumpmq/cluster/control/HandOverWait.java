@@ -49,7 +49,7 @@ final class HandOverWait {
         if (!catalog.cluster().availability().isDrained(self)) {
             return catalog.replicas().replicasOn(self);
         }
-        return catalog.replicas().handingOverFrom(self).stream()
+        return catalog.replicas().handingOver(self).stream()
                 .filter(queue -> !Objects.requireNonNull(queue.replicas()).isMove())
                 .count();
     }

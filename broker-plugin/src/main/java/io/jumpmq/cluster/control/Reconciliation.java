@@ -7,64 +7,87 @@ import io.jumpmq.broker.catalog.ReplicaIndex;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.QueueFigures;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 
-/** Chooses the next steps towards the replicas that queues should have. It never drops a replica for being unreachable. */
+/**
+ * Chooses the next steps towards the replicas that the queues led by this node should have. Only their leader knows how large they are.
+ * It never drops a replica for being unreachable.
+ */
 final class Reconciliation {
-    /** How many replicas may be catching up on a node before it gets another. */
-    static final int CATCH_UPS_PER_NODE = 2;
+    /** An estimate of what a message takes on disk beside its body. */
+    private static final int OVERHEAD_BYTES = 200;
 
-    private Reconciliation() {}
+    private final Catalog catalog;
+    private final NodeId self;
 
-    /** New replicas on these nodes for the queues that have too few, those with the fewest first. */
-    static List<ReplicaRequest> grow(Catalog catalog, List<NodeId> targets) {
+    Reconciliation(Catalog catalog, NodeId self) {
+        this.catalog = catalog;
+        this.self = self;
+    }
+
+    /**
+     * New replicas for the queues that have too few, those with the fewest first. A replica gets no more of a node's spare disk space
+     * than is left for each of those that may catch up beside it.
+     *
+     * @param tooLarge receives the queues that only lack disk space
+     */
+    List<ReplicaRequest> grow(List<NodeId> targets, ToLongFunction<NodeId> spareBytes, Consumer<QueueRecord> tooLarge) {
         ReplicaIndex index = catalog.replicas();
         NodeAvailability availability = catalog.cluster().availability();
-        Map<NodeId, Long> free = new LinkedHashMap<>();
-        for (NodeId node : targets) {
-            long busy = index.outOfSyncOn(node).stream()
-                    .filter(queue -> canCopy(replicas(queue), node, availability))
-                    .limit(CATCH_UPS_PER_NODE)
-                    .count();
-            if (busy < CATCH_UPS_PER_NODE) {
-                free.put(node, CATCH_UPS_PER_NODE - busy);
-            }
-        }
+        Map<NodeId, Integer> slots = new LinkedHashMap<>();
+        targets.forEach(node -> slots.put(node, index.freeCatchUps(node, availability)));
+        slots.values().removeIf(free -> free == 0);
         int members = catalog.startedMembers().size();
         List<ReplicaRequest> requests = new ArrayList<>();
-        for (QueueRecord queue : index.belowTarget()) {
-            ReplicaSet set = replicas(queue);
-            if (free.isEmpty() || set.replicas().size() >= members) {
+        for (QueueRecord queue : index.belowTarget(self)) {
+            ReplicaSet set = Objects.requireNonNull(queue.replicas());
+            if (slots.isEmpty() || set.replicas().size() >= members) {
                 break;
             }
-            free.keySet().stream()
-                    .filter(node -> set.replicaOn(node) == null && canCopy(set, node, availability))
-                    .min(Comparator.comparingLong(node -> index.replicasOn(node) - free.getOrDefault(node, 0L)))
-                    .ifPresent(node -> {
-                        requests.add(ReplicaRequest.of(queue, set, ReplicaRequest.Kind.GROW, node));
-                        free.computeIfPresent(node, (unused, slots) -> slots == 1 ? null : slots - 1);
-                    });
+            List<NodeId> free = slots.keySet().stream()
+                    .filter(node -> set.replicaOn(node) == null)
+                    .toList();
+            if (set.hasLeader() && !free.isEmpty()) {
+                long needed =
+                        ReplicaIndex.CATCH_UPS_PER_NODE * diskBytes(queue.port().figures());
+                free.stream()
+                        .filter(node -> spareBytes.applyAsLong(node) > needed)
+                        .min(Comparator.comparingInt(node -> index.replicasOn(node) - slots.getOrDefault(node, 0)))
+                        .ifPresentOrElse(
+                                node -> {
+                                    requests.add(ReplicaRequest.of(queue, set, ReplicaRequest.Kind.GROW, node));
+                                    slots.computeIfPresent(node, (unused, left) -> left == 1 ? null : left - 1);
+                                },
+                                () -> tooLarge.accept(queue));
+            }
         }
         return requests;
     }
 
-    private static boolean canCopy(ReplicaSet set, NodeId to, NodeAvailability availability) {
-        return set.hasLeader() && availability.connects(set.leader().node(), to);
+    private static long diskBytes(QueueFigures queue) {
+        long messages = (long) queue.ready() + queue.unacknowledged() + queue.dead();
+        return queue.readyBytes() + queue.unacknowledgedBytes() + queue.deadBytes() + messages * OVERHEAD_BYTES;
     }
 
-    /** Cancels the moves to a node that is not coming back soon. */
-    static List<ReplicaRequest> cancelMovesTo(Catalog catalog, NodeId node) {
-        return catalog.replicas().handingOverTo(node).stream()
-                .map(queue -> ReplicaRequest.of(queue, replicas(queue), ReplicaRequest.Kind.CANCEL_MOVE, node))
-                .toList();
-    }
-
-    private static ReplicaSet replicas(QueueRecord queue) {
-        return Objects.requireNonNull(queue.replicas());
+    /** Cancels the moves to these nodes, which are not coming back soon. */
+    List<ReplicaRequest> cancelMovesTo(List<NodeId> gone) {
+        List<ReplicaRequest> requests = new ArrayList<>();
+        for (NodeId node : gone) {
+            for (QueueRecord queue : catalog.replicas().handingOver(self)) {
+                ReplicaSet set = Objects.requireNonNull(queue.replicas());
+                if (node.equals(set.successor())) {
+                    requests.add(ReplicaRequest.of(queue, set, ReplicaRequest.Kind.CANCEL_MOVE, node));
+                }
+            }
+        }
+        return requests;
     }
 }

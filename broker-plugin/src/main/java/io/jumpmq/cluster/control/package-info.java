@@ -1,6 +1,6 @@
 /**
  * The controller of replicated queues: it detects lost nodes, and proposes failover, growth and drain to the catalog, which decides them.
- * Every node runs it, on the catalog's loop; only the catalog's leader proposes for other nodes. It does no I/O.
+ * Every node runs it, on the catalog's loop. It does no I/O.
  */
 @NullMarked
 package io.jumpmq.cluster.control;

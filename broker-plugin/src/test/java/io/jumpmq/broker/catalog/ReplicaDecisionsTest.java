@@ -66,10 +66,10 @@ class ReplicaDecisionsTest {
     @Test
     void theLargerOfTargetArgumentAndPolicyCounts() {
         cluster.quorum("four", 1, Map.of("x-quorum-target-group-size", 4));
-        assertThat(cluster.catalog.replicas().belowTarget()).containsExactly(cluster.queue("four"));
+        assertThat(cluster.catalog.replicas().belowTarget(node(1))).containsExactly(cluster.queue("four"));
         cluster.run(new Command.SetPolicy(V, policy(5)));
         assertThat(cluster.queue("four").targetReplicas()).isEqualTo(5);
-        assertThat(cluster.catalog.replicas().belowTarget()).hasSize(2);
+        assertThat(cluster.catalog.replicas().belowTarget(node(1))).hasSize(2);
     }
 
     @Test
@@ -218,7 +218,7 @@ class ReplicaDecisionsTest {
         cluster.run(new Command.ForgetMember(node(1)));
         assertThat(cluster.catalog.requireVhost(V).queues()).containsExactly(cluster.queue("q"));
         assertThat(set().nodes()).isEqualTo(nodes(2, 3)).contains(leader());
-        assertThat(cluster.catalog.replicas().belowTarget()).containsExactly(cluster.queue("q"));
+        assertThat(cluster.catalog.replicas().belowTarget(leader())).containsExactly(cluster.queue("q"));
     }
 
     // Operators.
@@ -237,12 +237,24 @@ class ReplicaDecisionsTest {
     }
 
     @Test
+    void twoReplicasAtATimeGrowOnANode() {
+        for (String name : List.of("a", "b", "c")) {
+            cluster.quorum(name, 1, Map.of("x-quorum-initial-group-size", 1, "x-quorum-target-group-size", 2));
+            cluster.ask(name, GROW, 5);
+        }
+        assertThat(cluster.set("c").nodes()).isEqualTo(nodes(1));
+        cluster.ask("a", ADD_IN_SYNC, 5);
+        cluster.ask("c", GROW, 5);
+        assertThat(cluster.set("c").nodes()).isEqualTo(nodes(1, 5));
+    }
+
+    @Test
     void aReplicaIsNotRemovedIfTooFewWouldStayInSync() {
         cluster.ask("q", REMOVE_IN_SYNC, 3);
         assertThatThrownBy(() -> cluster.run(new Command.RemoveReplica(V, "q", node(2))))
                 .hasMessageContaining("would have 1 replicas online and in sync, and it needs 2");
         cluster.run(new Command.RemoveReplica(V, "q", node(3)));
-        assertThat(cluster.catalog.replicas().belowTarget()).isEmpty();
+        assertThat(cluster.catalog.replicas().belowTarget(node(1))).isEmpty();
         cluster.run(new Command.RemoveReplica(V, "q", node(2)));
         assertThatThrownBy(() -> cluster.run(new Command.RemoveReplica(V, "q", node(1))))
                 .hasMessageContaining("has the only replica");

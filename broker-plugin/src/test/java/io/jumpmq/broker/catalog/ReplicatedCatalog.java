@@ -15,13 +15,13 @@ import java.util.Set;
 import java.util.UUID;
 
 /** The catalog of a cluster whose nodes are numbered from 1, with one virtual host. */
-public final class ReplicatedCatalog {
+final class ReplicatedCatalog {
     static final String V = "/";
 
-    public final Catalog catalog = empty(CatalogObserver.NONE);
+    final Catalog catalog = empty(CatalogObserver.NONE);
 
     /** A cluster of nodes that know this catalog version. */
-    public ReplicatedCatalog(int nodes, int version) {
+    ReplicatedCatalog(int nodes, int version) {
         run(new Command.CreateVhost(V, "", Set.of()));
         catalog.apply(new Change.ClusterFounded(new UUID(1, 1), node(1)));
         catalog.apply(new Change.MemberPut(member(1), version));
@@ -32,7 +32,7 @@ public final class ReplicatedCatalog {
         }
     }
 
-    public ReplicatedCatalog(int nodes) {
+    ReplicatedCatalog(int nodes) {
         this(nodes, ClusterRecord.REPLICATION);
     }
 
@@ -40,11 +40,11 @@ public final class ReplicatedCatalog {
         return new Catalog(ServiceLoader.load(ExchangeType.class), observer);
     }
 
-    public static NodeId node(int number) {
+    static NodeId node(int number) {
         return NodeId.of(0, number);
     }
 
-    public static List<NodeId> nodes(int... numbers) {
+    static List<NodeId> nodes(int... numbers) {
         return Arrays.stream(numbers).mapToObj(ReplicatedCatalog::node).toList();
     }
 
@@ -52,13 +52,13 @@ public final class ReplicatedCatalog {
         return new Member(node(number), "n" + number, "localhost", number, "1");
     }
 
-    public List<Change> run(Command command) {
+    List<Change> run(Command command) {
         List<Change> changes = catalog.decide(command);
         catalog.applyAll(changes);
         return changes;
     }
 
-    public void admit(int number, int version) {
+    void admit(int number, int version) {
         run(new Command.AdmitMember(member(number), version));
     }
 
@@ -67,7 +67,7 @@ public final class ReplicatedCatalog {
         return before == null ? new Incarnation(node(number), 1) : before.next(0);
     }
 
-    public void start(int number) {
+    void start(int number) {
         run(new Command.ReleaseNode(next(number)));
     }
 
@@ -76,29 +76,29 @@ public final class ReplicatedCatalog {
         return new Command.DeclareQueue(V, name, true, false, false, FieldTable.of(arguments), connection);
     }
 
-    public void classic(String name, int on) {
+    void classic(String name, int on) {
         run(declaration(name, on, Map.of()));
     }
 
-    public void quorum(String name, int on) {
+    void quorum(String name, int on) {
         quorum(name, on, Map.of());
     }
 
-    public void quorum(String name, int on, Map<String, ?> more) {
+    void quorum(String name, int on, Map<String, ?> more) {
         Map<String, Object> arguments = new HashMap<>(more);
         arguments.put("x-queue-type", "quorum");
         run(declaration(name, on, arguments));
     }
 
-    public QueueRecord queue(String name) {
+    QueueRecord queue(String name) {
         return catalog.requireVhost(V).requireQueue(name);
     }
 
-    public ReplicaSet set(String name) {
+    ReplicaSet set(String name) {
         return queue(name).replicas();
     }
 
-    public List<Change> ask(String name, ReplicaRequest.Kind kind, int number) {
+    List<Change> ask(String name, ReplicaRequest.Kind kind, int number) {
         return run(new Command.ChangeReplicas(List.of(ReplicaRequest.of(queue(name), set(name), kind, node(number)))));
     }
 

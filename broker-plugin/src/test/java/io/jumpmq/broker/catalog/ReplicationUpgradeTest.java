@@ -52,7 +52,7 @@ class ReplicationUpgradeTest {
         ReplicatedCatalog founder = new ReplicatedCatalog(1);
         founder.quorum("q", 1);
         founder.admit(2, REPLICATION);
-        assertThat(founder.catalog.replicas().belowTarget()).containsExactly(founder.queue("q"));
+        assertThat(founder.catalog.replicas().belowTarget(node(1))).containsExactly(founder.queue("q"));
     }
 
     @Test
