@@ -272,6 +272,11 @@ final class ReplicatedCluster {
 
     void tick(long millis) {
         brokers.run(millis);
+        if (!brokers.links().handlerFailures().isEmpty()) {
+            throw new AssertionError(
+                    "a lane's handler has failed",
+                    brokers.links().handlerFailures().get(0));
+        }
         faults.note();
         listen();
         long versions = versions();

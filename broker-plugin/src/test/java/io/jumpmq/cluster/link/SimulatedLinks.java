@@ -41,6 +41,7 @@ public final class SimulatedLinks {
     private final Map<Integer, Node> nodes = new TreeMap<>();
 
     private final List<Connection> connections = new ArrayList<>();
+    private final List<RuntimeException> handlerFailures = new ArrayList<>();
 
     /**
      * Links between nobody yet.
@@ -111,6 +112,11 @@ public final class SimulatedLinks {
                 connection.reset();
             }
         }
+    }
+
+    /** What the handlers of lanes have thrown. Each exception has closed its lane. */
+    public List<RuntimeException> handlerFailures() {
+        return handlerFailures;
     }
 
     /** How many lanes there are, half open ones among them. */
@@ -220,8 +226,8 @@ public final class SimulatedLinks {
                 End end = new End(node, loop, acceptor.accept(caller.node.self, loop), null);
                 called = end;
                 end.connect(this);
+                carry(calledPlace, () -> caller.open(node.self)); // Before all that the called end sends.
                 end.open(caller.node.self);
-                carry(calledPlace, () -> caller.open(node.self));
             });
         }
 
@@ -358,6 +364,7 @@ public final class SimulatedLinks {
                     call.run();
                 } catch (RuntimeException e) {
                     hasFailed = true;
+                    handlerFailures.add(e);
                     close("what came was not understood: " + e);
                 }
             });
