@@ -94,7 +94,7 @@ final class Deliveries {
         } else {
             attempt = hold(entry, consumer);
         }
-        return new Delivery(entry.message(), entry.position(), attempt, entry.acquiredCount, entry.deliveryCount);
+        return entry.delivery(attempt);
     }
 
     /** Keeps an entry until it is settled, and returns the attempt. The consumer is null if it counts against no prefetch limit. */

@@ -65,6 +65,10 @@ public sealed class QueueEntry {
                 position, message, expiresAtMillis, deliveryCount, death(), isPersistent, annotated, stamp());
     }
 
+    Delivery delivery(int attempt) {
+        return new Delivery(message, position, attempt, acquiredCount, deliveryCount);
+    }
+
     /** Why it died, until its dead letter is safe. */
     @Nullable DeathReason death() {
         return death < 0 ? null : DEATHS[death];

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
@@ -85,6 +86,13 @@ final class UnackedMessages {
     /** In no order. */
     Stream<QueueEntry> entries() {
         return Arrays.stream(entries).filter(Objects::nonNull);
+    }
+
+    /** As they were handed out, in no order. */
+    List<Delivery> deliveries() {
+        return entries()
+                .map(entry -> entry.delivery(attempts[find(entry.position())]))
+                .toList();
     }
 
     NavigableSet<Long> positions() {

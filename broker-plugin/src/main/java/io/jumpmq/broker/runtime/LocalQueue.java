@@ -129,6 +129,14 @@ final class LocalQueue implements QueueLeader {
     }
 
     @Override
+    public void dismissConsumers() {
+        mailbox.run(() -> {
+            consumers.moved();
+            core.dismissConsumers(loop.nowMillis());
+        });
+    }
+
+    @Override
     public void logEverything(boolean on) {
         if (!mailbox.isClosed()) {
             core.logEverything(on);
