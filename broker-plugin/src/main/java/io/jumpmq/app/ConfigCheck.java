@@ -1,6 +1,7 @@
 package io.jumpmq.app;
 
 import io.jumpmq.config.ClusterOptions;
+import io.jumpmq.config.ConfigException;
 import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
 import java.io.IOException;
@@ -38,6 +39,7 @@ final class ConfigCheck {
     List<String> errors() {
         errors.addAll(settings.errors());
         checkListeners();
+        passes(() -> LoginSettings.backends(settings));
         passes(this::checkCluster);
         ServerCommand.messageMemory(settings);
         requireWritable(Options.DATA_DIRECTORY.key(), Path.of(settings.get(Options.DATA_DIRECTORY)), true);
@@ -50,7 +52,7 @@ final class ConfigCheck {
         try {
             step.run();
             return true;
-        } catch (IOException | IllegalArgumentException e) {
+        } catch (IOException | ConfigException | IllegalArgumentException e) {
             String.valueOf(e.getMessage()).lines().forEach(errors::add);
             return false;
         }

@@ -121,13 +121,17 @@ public final class JumpMq implements AutoCloseable {
         if (!settings.http.isEmpty()) {
             servers = HttpServers.start(
                     started.node(),
-                    started.authenticator(),
+                    forHttp(started.authenticator()),
                     new Operators(),
                     settings.httpPaths,
                     settings.cors,
                     settings.http,
                     http);
         }
+    }
+
+    private Authenticator forHttp(Authenticator authenticator) {
+        return authenticator.using(settings.backends.http());
     }
 
     /** A broker's settings, with RabbitMQ's defaults. */
@@ -147,6 +151,7 @@ public final class JumpMq implements AutoCloseable {
         ConnectionSettings connections = ConnectionSettings.DEFAULT;
         Set<String> loopbackUsers = Set.of(GUEST);
         Mechanisms mechanisms = Mechanisms.DEFAULT;
+        LoginSettings.Backends backends = LoginSettings.Backends.INTERNAL;
         String vhost = VHOST;
         Permission permission = Permission.ALL;
         String clusterName = "";
@@ -252,6 +257,11 @@ public final class JumpMq implements AutoCloseable {
         /** How AMQP clients may log in; by a password unless told otherwise. */
         public Builder mechanisms(Mechanisms newMechanisms) {
             mechanisms = newMechanisms;
+            return this;
+        }
+
+        Builder backends(LoginSettings.Backends newBackends) {
+            backends = newBackends;
             return this;
         }
 
@@ -440,7 +450,7 @@ public final class JumpMq implements AutoCloseable {
 
         /** Of those who want to use a broker. */
         Authenticator authenticator(Broker broker, LoginGuard guard) {
-            return new Authenticator(broker.catalog()::user, loopbackUsers, mechanisms, guard);
+            return new Authenticator(broker.catalog()::user, loopbackUsers, mechanisms, guard).using(backends.amqp());
         }
 
         private List<Tls> allTls() {
@@ -571,7 +581,7 @@ public final class JumpMq implements AutoCloseable {
         LOG.info("Stopping the broker at an operator's request; 'jumpmq ctl start_app' starts it again");
         heldWhenStopped = holdings(running);
         Node dormant = running.node().with(running.node().broker().dormant());
-        servers.pause(dormant, settings.authenticator(dormant.broker(), guard));
+        servers.pause(dormant, forHttp(settings.authenticator(dormant.broker(), guard)));
         broker = null;
         running.close();
     }
@@ -584,7 +594,7 @@ public final class JumpMq implements AutoCloseable {
         RunningBroker started = run(amqp);
         live.forget();
         broker = started;
-        servers.serve(started.node(), started.authenticator());
+        servers.serve(started.node(), forHttp(started.authenticator()));
         LOG.info("The broker has restarted");
     }
 

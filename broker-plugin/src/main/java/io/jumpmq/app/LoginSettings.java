@@ -1,22 +1,43 @@
 package io.jumpmq.app;
 
+import io.jumpmq.config.AuthBackend;
 import io.jumpmq.config.LoginOptions;
 import io.jumpmq.config.Settings;
+import io.jumpmq.security.Backend;
 import io.jumpmq.security.CertificateName;
 import io.jumpmq.security.CertificateName.Alternative;
 import io.jumpmq.security.CertificateName.Source;
 import io.jumpmq.security.Credentials;
 import io.jumpmq.security.Mechanism;
 import io.jumpmq.security.Mechanisms;
+import java.time.Clock;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 
-/** How the settings let AMQP clients log in. */
+/** How the settings let clients log in. */
 final class LoginSettings {
     private static final String NOBODY = "none";
 
     private LoginSettings() {}
+
+    /** The backends of AMQP logins and of the HTTP API. */
+    record Backends(List<Backend> amqp, List<Backend> http) {
+        static final Backends INTERNAL = new Backends(List.of(Backend.INTERNAL), List.of(Backend.INTERNAL));
+    }
+
+    /** Throws {@link IllegalArgumentException} when OAuth 2 is listed, and its settings cannot be used. */
+    static Backends backends(Settings settings) {
+        Map<AuthBackend, Backend> built = new EnumMap<>(Map.of(AuthBackend.INTERNAL, Backend.INTERNAL));
+        Function<AuthBackend, Backend> build =
+                listed -> built.computeIfAbsent(listed, oauth -> OAuthSettings.backend(settings, Clock.systemUTC()));
+        return new Backends(
+                AuthBackend.ofAmqp(settings).stream().map(build).toList(),
+                AuthBackend.ofHttp(settings).stream().map(build).toList());
+    }
 
     static Mechanisms of(Settings settings) {
         List<Mechanism> chosen = new TreeMap<>(settings.members(LoginOptions.MECHANISMS))

@@ -276,6 +276,7 @@ final class ServerCommand implements Callable<Integer> {
                 .settings(settings)
                 .loopbackUsers(loopbackUsers(settings))
                 .mechanisms(LoginSettings.of(settings))
+                .backends(LoginSettings.backends(settings))
                 .maxConnections(settings.get(Options.CONNECTION_MAX))
                 .messageMemory(messageMemory(settings))
                 .connections(new ConnectionSettings(

@@ -7,12 +7,13 @@ import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.security.Permission;
 import io.jumpmq.security.Permission.Operation;
+import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,19 +23,18 @@ import org.jspecify.annotations.Nullable;
  * @param user null: there is no such user any more, and nothing is permitted
  */
 public record Authorization(
-        VirtualHost vhost, String name, @Nullable User user) {
+        VirtualHost vhost, String name, @Nullable Principal user) {
     /** What permissions call the exchange without a name. */
     public static final String DEFAULT_EXCHANGE = "amq.default";
 
-    /** By the permissions of this moment. */
-    public static Authorization now(Catalog catalog, VirtualHost vhost, String name) {
-        return new Authorization(vhost, name, catalog.user(name));
+    /** By the permissions of this moment: the catalog may have changed a user's, but never a token's. */
+    public static Authorization now(Catalog catalog, VirtualHost vhost, Principal user) {
+        return new Authorization(vhost, user.name(), user instanceof User ? catalog.user(user.name()) : user);
     }
 
     /** Lets the user do this to what has this name. */
     public void require(Operation operation, String kind, String resource) {
-        Permission permission = user == null ? null : user.permissions().get(vhost.name());
-        if (permission == null || !permission.allows(operation, resource)) {
+        if (user == null || !user.allows(vhost.name(), operation, resource)) {
             throw new AmqpException(
                     ReplyCode.ACCESS_REFUSED,
                     "access to " + kind + " '" + resource + "' in vhost '" + vhost.name() + "' refused for user '"
@@ -83,13 +83,16 @@ public record Authorization(
 
     /** Whether the user may use an exchange of this name with any routing key, whatever type it has. */
     public boolean hasNoTopics(String exchange) {
-        return user == null || user.topicPermission(vhost.name(), exchange) == null;
+        return user == null || !user.restrictsTopics(vhost.name(), exchange);
     }
 
     /** Lets the user do this with this routing key. */
     public void requireTopic(ExchangeRecord exchange, Operation operation, String key) {
-        if (user != null) {
-            exchange.requireTopic(user, operation, key);
+        if (user != null && exchange.isTopic() && !user.allowsTopic(vhost.name(), exchange.name(), operation, key)) {
+            throw new AmqpException(
+                    ReplyCode.ACCESS_REFUSED,
+                    operation.name().toLowerCase(Locale.ROOT) + " access to topic '" + key + "' in " + exchange
+                            + " refused for user '" + name + "'");
         }
     }
 

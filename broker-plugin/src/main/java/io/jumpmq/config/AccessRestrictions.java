@@ -12,34 +12,36 @@ import java.util.stream.Collectors;
  * these would admit clients that the operator meant to keep out, so it stops the start.
  */
 final class AccessRestrictions {
-    private static final Set<String> INTERNAL = Set.of("internal", "rabbit_auth_backend_internal");
-    private static final Set<String> CACHE = Set.of("cache", "rabbit_auth_backend_cache");
+    private static final String UNCONFIGURED = "the OAuth 2 backend needs " + OAuthOptions.ID.key();
     private static final Set<String> OFF = Set.of("false", "off", "no");
 
     private final Settings settings;
-    private final Map<String, Entry> unsupported;
+    private final Map<String, Entry> entries;
     private final Problems problems;
 
     /**
      * A check.
      *
-     * @param unsupported the keys of RabbitMQ's that were given and set nothing here
+     * @param entries all keys that were given
      */
-    AccessRestrictions(Settings settings, Map<String, Entry> unsupported, Problems problems) {
+    AccessRestrictions(Settings settings, Map<String, Entry> entries, Problems problems) {
         this.settings = settings;
-        this.unsupported = unsupported;
+        this.entries = entries;
         this.problems = problems;
     }
 
     void check() {
-        requireInternalBackend("auth_backends.");
+        checkBackends(LoginOptions.BACKENDS);
         if (listens(Options.MANAGEMENT)) {
-            requireInternalBackend("http_dispatch.auth_backends.");
-            refuse(
-                    switchedOn("management.disable_basic_auth"),
-                    "the HTTP API supports only basic authentication, which this setting disables. Remove it, or set "
-                            + "management.tcp.port = none");
+            checkBackends(LoginOptions.HTTP_BACKENDS);
+            if (AuthBackend.ofHttp(settings).isEmpty()) {
+                refuse(
+                        switchedOn(LoginOptions.NO_HTTP_PASSWORDS.key()),
+                        "without the OAuth 2 backend, no user could log in to the HTTP API. Remove the setting, or set "
+                                + "management.tcp.port = none");
+            }
         }
+        checkOAuth();
         if (listens(Options.PROMETHEUS)) {
             refuse(
                     switchedOn("prometheus.authentication.enabled"),
@@ -82,29 +84,43 @@ final class AccessRestrictions {
         }
     }
 
-    private void requireInternalBackend(String prefix) {
-        List<Entry> backends = given(key -> key.startsWith(prefix));
-        boolean usable = backends.stream()
-                .map(entry -> entry.key().replaceFirst("\\.auth[nz]$", ""))
-                .anyMatch(this::isInternal);
-        if (!usable) {
+    /** A backend that cannot be used is skipped, as long as another one can. */
+    private void checkBackends(Option<String> family) {
+        List<Entry> listed = given(family::matches);
+        Map<String, AuthBackend> backends = AuthBackend.listed(settings, family);
+        if (AuthBackend.usable(settings, family).isEmpty()) {
             refuse(
-                    backends,
-                    "no listed backend is supported. JumpMQ has only the internal backend, whose users, such as guest, "
-                            + "could log in although it is not listed. To use them, add " + prefix + "N = internal");
+                    listed,
+                    backends.containsValue(AuthBackend.UNCONFIGURED)
+                            ? UNCONFIGURED + ", and issuer, jwks_uri or signing_keys"
+                            : "no listed backend is supported. JumpMQ has internal and oauth2. To let its own users, such"
+                                    + " as guest, log in, add " + family.key().replace("*", "N") + " = internal");
+            return;
+        }
+        for (Entry entry : listed) {
+            AuthBackend backend = backends.get(AuthBackend.number(family.member(entry.key())));
+            if (backend == AuthBackend.UNSUPPORTED) {
+                problems.missed(
+                        entry.where() + ": " + entry.key(), "only the internal and oauth2 backends are available");
+            } else if (backend == AuthBackend.UNCONFIGURED) {
+                problems.warning(entry.where() + ": " + entry.key() + " is skipped: " + UNCONFIGURED);
+            }
         }
     }
 
-    /** Whether a backend, which may have separate parts for authentication and authorisation, is wholly the internal one. */
-    private boolean isInternal(String backend) {
-        return given(key -> key.equals(backend) || key.startsWith(backend + ".auth")).stream()
-                .allMatch(
-                        part -> INTERNAL.contains(part.value()) || (CACHE.contains(part.value()) && cachesInternal()));
-    }
-
-    private boolean cachesInternal() {
-        return given(key -> key.startsWith("auth_cache.cached_backend")).stream()
-                .allMatch(part -> INTERNAL.contains(part.value()));
+    private void checkOAuth() {
+        List<Entry> oauth = given(key -> key.startsWith(OAuthOptions.PREFIX));
+        if (AuthBackend.ofAmqp(settings).contains(AuthBackend.OAUTH2)
+                || AuthBackend.ofHttp(settings).contains(AuthBackend.OAUTH2)) {
+            refuse(
+                    oauth.stream()
+                            .filter(entry -> entry.key().endsWith(".https.crl_check") && !OFF.contains(entry.value()))
+                            .toList(),
+                    "certificate revocation lists are not supported. Remove the setting to start without that check");
+        } else if (!oauth.isEmpty()) {
+            problems.warning("The auth_oauth2 settings have no effect unless auth_backends lists oauth2, and "
+                    + OAuthOptions.ID.key() + " is set");
+        }
     }
 
     private List<Entry> switchedOn(String key) {
@@ -114,14 +130,12 @@ final class AccessRestrictions {
     }
 
     private List<Entry> given(Predicate<String> key) {
-        return unsupported.values().stream()
-                .filter(entry -> key.test(entry.key()))
-                .toList();
+        return entries.values().stream().filter(entry -> key.test(entry.key())).toList();
     }
 
-    private void refuse(List<Entry> entries, String why) {
-        if (!entries.isEmpty()) {
-            problems.error(entries.stream()
+    private void refuse(List<Entry> refused, String why) {
+        if (!refused.isEmpty()) {
+            problems.error(refused.stream()
                             .map(entry -> entry.where() + ": " + entry.key())
                             .collect(Collectors.joining(", "))
                     + ": " + why);

@@ -68,8 +68,8 @@ final class ErlangTerms {
         if (backends.find()
                 && !backends.group(1).replaceAll("\\{[^}]*}", "").contains("rabbit_auth_backend_internal")) {
             problems.error(where
-                    + ": auth_backends: JumpMQ supports only rabbit_auth_backend_internal, which this list omits, so its "
-                    + "users, such as guest, could log in unexpectedly. Add it to the list to use them");
+                    + ": auth_backends: JumpMQ does not read this list, so the internal backend's users, such as guest, "
+                    + "could log in unexpectedly. Move it to the configuration file, as auth_backends.1 and so on");
         }
     }
 }

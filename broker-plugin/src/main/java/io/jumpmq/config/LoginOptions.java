@@ -2,8 +2,39 @@ package io.jumpmq.config;
 
 import java.util.List;
 
-/** How AMQP clients may log in. */
+/** How clients may log in. */
 public final class LoginOptions {
+    static final Option<String> BACKENDS = new Option<>(
+            "auth_backends.*",
+            Kind.text("internal or oauth2"),
+            null,
+            "The backends that check logins, in order: auth_backends.1, auth_backends.2, … internal has the broker's"
+                    + " own users; oauth2 takes the password as a token. Default: internal.");
+
+    static final Option<String> HTTP_BACKENDS = new Option<>(
+            "http_dispatch.auth_backends.*",
+            Kind.text("internal or oauth2"),
+            null,
+            "The backends of the HTTP API. Default: auth_backends.");
+
+    static final Option<String> CACHED_BACKEND = new Option<>(
+            "auth_cache.cached_backend",
+            Kind.text("internal or oauth2"),
+            null,
+            "The backend that the name cache stands for in auth_backends. Nothing is cached.");
+
+    static final Option<String> CACHED_PARTS = new Option<>(
+            "auth_cache.cached_backend.*",
+            Kind.text("internal or oauth2"),
+            null,
+            "The parts authn and authz of auth_cache.cached_backend, which must name the same backend.");
+
+    static final Option<Boolean> NO_HTTP_PASSWORDS = new Option<>(
+            "management.disable_basic_auth",
+            Kind.truth(),
+            false,
+            "Whether the HTTP API accepts only OAuth 2 tokens, and no passwords.");
+
     public static final Option<String> MECHANISMS = new Option<>(
             "auth_mechanisms.*",
             Kind.choice("PLAIN", "AMQPLAIN", "EXTERNAL", "ANONYMOUS"),
@@ -45,6 +76,16 @@ public final class LoginOptions {
 
     static List<Option<?>> all() {
         return List.of(
-                MECHANISMS, ANONYMOUS_USER, ANONYMOUS_PASSWORD, CERTIFICATE_NAME, ALTERNATIVE_NAME, ALTERNATIVE_INDEX);
+                BACKENDS,
+                HTTP_BACKENDS,
+                CACHED_BACKEND,
+                CACHED_PARTS,
+                NO_HTTP_PASSWORDS,
+                MECHANISMS,
+                ANONYMOUS_USER,
+                ANONYMOUS_PASSWORD,
+                CERTIFICATE_NAME,
+                ALTERNATIVE_NAME,
+                ALTERNATIVE_INDEX);
     }
 }

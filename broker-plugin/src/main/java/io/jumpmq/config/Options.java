@@ -216,7 +216,7 @@ public final class Options {
             "always",
             "When writes are flushed to disk (fsync). always: before the publisher confirm. interval:"
                     + " every jumpmq.store.sync_interval; messages confirmed since the last flush survive a process"
-                    + " crash, but may be lost in a power failure or operating system crash.");
+                    + " crash, but may be lost in a power failure or operating system crash. Replicated queues always flush first.");
 
     public static final Option<Integer> STORE_INTERVAL = new Option<>(
             "jumpmq.store.sync_interval",
@@ -228,7 +228,7 @@ public final class Options {
             "jumpmq.store.write_behind",
             Kind.truth(),
             true,
-            "true: a persistent message may wait up to 45 ms for its consumer's acknowledgement, which"
+            "true: a persistent message in a classic queue may wait up to 45 ms for its consumer's acknowledgement, which"
                     + " avoids the write; it is confirmed once it is acknowledged or on disk. false: every"
                     + " persistent message is written immediately.");
     public static final Option<String> STORE_ON_DAMAGE = new Option<>(
@@ -373,6 +373,7 @@ public final class Options {
                             NO_LOOPBACK_USERS,
                             LOOPBACK_USERS),
                     LoginOptions.all(),
+                    OAuthOptions.all(),
                     List.of(
                             HEARTBEAT,
                             FRAME_MAX,

@@ -35,7 +35,7 @@ public final class Settings {
     public static final class Builder {
         private final Map<String, String> environment;
         private final Map<Option<?>, Map<String, Object>> values = new HashMap<>();
-        private final Map<String, ConfFile.Entry> unsupported = new LinkedHashMap<>();
+        private final Map<String, ConfFile.Entry> entries = new LinkedHashMap<>();
         private final Problems problems = new Problems();
 
         /** Without an environment. */
@@ -72,12 +72,12 @@ public final class Settings {
          * @param where for the error message
          */
         public Builder set(String where, String key, String text) {
+            entries.put(key, new ConfFile.Entry(where, key, text));
             Option<?> option = Options.ofKey(key);
             if (option != null) {
                 put(where, option, key, text);
                 return this;
             }
-            unsupported.put(key, new ConfFile.Entry(where, key, text));
             RabbitMqKeys.Verdict verdict = RabbitMqKeys.verdict(key, text);
             switch (verdict.kind()) {
                 case IGNORED -> problems.ignored(where + ": " + key);
@@ -149,7 +149,7 @@ public final class Settings {
             Settings settings = new Settings(values, problems);
             ListenerAliases.resolve(settings)
                     .forEach((option, members) -> values.putIfAbsent(option, new LinkedHashMap<>(members)));
-            new AccessRestrictions(settings, unsupported, problems).check();
+            new AccessRestrictions(settings, entries, problems).check();
             warnAboutPasswords();
             return settings;
         }

@@ -7,6 +7,7 @@ import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.Mechanism;
 import io.jumpmq.security.Peer;
+import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
 import io.undertow.server.HttpServerExchange;
 import io.undertow.util.Headers;
@@ -14,6 +15,7 @@ import java.net.InetAddress;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +23,7 @@ import org.slf4j.LoggerFactory;
 final class Logins {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.management");
     private static final String BASIC = "Basic ";
+    private static final String BEARER = "Bearer ";
 
     /** With one of these a user may come in. */
     private static final Set<String> TAGS = Set.of(User.ADMINISTRATOR, "management", "monitoring", "policymaker");
@@ -34,18 +37,31 @@ final class Logins {
     }
 
     /**
+     * Begins to check a request's credentials. The result is complete at once, unless a token has to be verified.
+     *
+     * @throws HttpError 401 when it has none
+     */
+    CompletableFuture<Authenticator.Outcome> attempt(HttpServerExchange exchange) {
+        String header = exchange.getRequestHeaders().getFirst(Headers.AUTHORIZATION);
+        Peer peer = Peer.at(exchange.getSourceAddress().getAddress());
+        if (header != null && header.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
+            return authenticator.authenticate(
+                    Mechanism.PLAIN, plain(header.substring(BASIC.length()).strip()), peer);
+        }
+        if (header != null && header.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+            return authenticator.byToken(
+                    header.substring(BEARER.length()).strip().getBytes(UTF_8), peer);
+        }
+        throw refused();
+    }
+
+    /**
      * The user who has sent a request.
      *
-     * @throws HttpError 401 when it is nobody's, 429 after too many of these
+     * @throws HttpError 401 when the login has failed, 429 after too many failures
      */
-    User require(HttpServerExchange exchange) {
-        String header = exchange.getRequestHeaders().getFirst(Headers.AUTHORIZATION);
-        if (header == null || !header.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
-            throw refused();
-        }
+    Principal require(HttpServerExchange exchange, Authenticator.Outcome outcome) {
         InetAddress peer = exchange.getSourceAddress().getAddress();
-        Authenticator.Outcome outcome = authenticator.authenticate(
-                Mechanism.PLAIN, plain(header.substring(BASIC.length()).strip()), Peer.at(peer));
         if (outcome.throttled()) {
             throw new HttpError(
                     429,
@@ -53,7 +69,7 @@ final class Logins {
                     "too many failed logins for this user from this address: retry in a minute");
         }
         events.count(NodeCounters.Event.HTTP_LOGIN);
-        User user = outcome.user();
+        Principal user = outcome.user();
         if (user == null) {
             events.count(NodeCounters.Event.HTTP_LOGIN_REFUSED);
             LOG.warn("{} login refused: {}", peer.getHostAddress(), outcome.reason());

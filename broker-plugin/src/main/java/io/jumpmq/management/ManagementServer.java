@@ -19,7 +19,7 @@ import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.security.Authenticator;
-import io.jumpmq.security.User;
+import io.jumpmq.security.Principal;
 import io.jumpmq.value.AmqpException;
 import io.undertow.predicate.Predicates;
 import io.undertow.server.HttpHandler;
@@ -34,6 +34,7 @@ import io.undertow.util.AttachmentKey;
 import io.undertow.util.Headers;
 import io.undertow.util.HttpString;
 import io.undertow.util.PathTemplateMatch;
+import io.undertow.util.SameThreadExecutor;
 import io.undertow.util.StatusCodes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -46,6 +47,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -62,7 +64,7 @@ import org.xnio.channels.AcceptingChannel;
 /**
  * The HTTP server: the API below {@code /api}, the web pages everywhere else.
  *
- * <p>Users log in with each request (Basic). There are no cookies, and what changes something is refused when a page of
+ * <p>Users log in with each request (Basic or Bearer). There are no cookies, and what changes something is refused when a page of
  * another origin asks ({@link Origins}), so that no other site can use a browser's memory of a password.
  */
 public final class ManagementServer implements AutoCloseable {
@@ -77,7 +79,7 @@ public final class ManagementServer implements AutoCloseable {
 
     private static final long SAMPLE_PATIENCE_SECONDS = 5;
 
-    private static final AttachmentKey<User> USER = AttachmentKey.create(User.class);
+    private static final AttachmentKey<Principal> USER = AttachmentKey.create(Principal.class);
     private static final String UI = "io/jumpmq/management/ui";
     private static final String HELP = "io/jumpmq/management/pages";
     private static final String REALM = "Basic realm=\"JumpMQ Management\"";
@@ -321,14 +323,26 @@ public final class ManagementServer implements AutoCloseable {
      * Lets in who has logged in, and decides nothing else before: who has not learns nothing, neither about a path nor whether a
      * request makes sense, and not a byte of a body is waited for.
      */
+    @SuppressWarnings("FutureReturnValueIgnored") // The handler receives the failure too.
     private HttpHandler entrance(Logins logins, HttpHandler inside) {
         return exchange -> answering(exchange, () -> {
-            User user = logins.require(exchange);
-            exchange.putAttachment(USER, user);
-            Audit.begin(exchange, user.name());
-            threads.sockets().loggedIn(exchange);
-            Origins.requireOwn(exchange, cors);
-            inside.handleRequest(exchange);
+            CompletableFuture<Authenticator.Outcome> login = logins.attempt(exchange);
+            HttpHandler enter = unused -> answering(exchange, () -> {
+                Principal user = logins.require(exchange, login.join());
+                exchange.putAttachment(USER, user);
+                Audit.begin(exchange, user.name());
+                threads.sockets().loggedIn(exchange);
+                Origins.requireOwn(exchange, cors);
+                inside.handleRequest(exchange);
+            });
+            if (login.isDone()) {
+                enter.handleRequest(exchange);
+                return;
+            }
+            // The I/O thread serves other requests until the token is verified.
+            exchange.dispatch(
+                    SameThreadExecutor.INSTANCE,
+                    () -> login.whenComplete((outcome, failure) -> exchange.dispatch(exchange.getIoThread(), enter)));
         });
     }
 

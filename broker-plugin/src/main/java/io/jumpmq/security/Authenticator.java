@@ -1,6 +1,7 @@
 package io.jumpmq.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
@@ -12,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,7 @@ public final class Authenticator {
     private final Set<String> loopbackUsers;
     private final Mechanisms mechanisms;
     private final LoginGuard guard;
+    private final List<Backend> backends;
 
     /**
      * An authenticator of the users that {@code users} finds by name.
@@ -34,15 +37,35 @@ public final class Authenticator {
             Set<String> loopbackUsers,
             Mechanisms mechanisms,
             LoginGuard guard) {
+        this(users, loopbackUsers, mechanisms, guard, List.of(Backend.INTERNAL));
+    }
+
+    private Authenticator(
+            Function<String, @Nullable User> users,
+            Set<String> loopbackUsers,
+            Mechanisms mechanisms,
+            LoginGuard guard,
+            List<Backend> backends) {
+        this.backends = List.copyOf(backends);
         this.users = users;
         this.loopbackUsers = Set.copyOf(loopbackUsers);
         this.mechanisms = mechanisms;
         this.guard = guard;
     }
 
+    /** The same with other backends, which are tried in order until one admits the client. */
+    public Authenticator using(List<Backend> others) {
+        return new Authenticator(users, loopbackUsers, mechanisms, guard, others);
+    }
+
     /** How a client may log in. */
     public List<Mechanism> offeredTo(Peer peer) {
         return mechanisms.offeredTo(peer);
+    }
+
+    /** Whether a password may be an OAuth 2 token. */
+    public boolean acceptsTokens() {
+        return backends.stream().anyMatch(Backend.Tokens.class::isInstance);
     }
 
     /**
@@ -51,34 +74,74 @@ public final class Authenticator {
      * @param reason in words for the log that hold no secret
      * @param throttled whether the password was not even looked at, because too many were wrong
      */
-    public record Outcome(@Nullable User user, String reason, boolean throttled) {
-        private static Outcome refused(String reason) {
+    public record Outcome(@Nullable Principal user, String reason, boolean throttled) {
+        public static Outcome of(Principal user) {
+            return new Outcome(user, "", false);
+        }
+
+        public static Outcome refused(String reason) {
             return new Outcome(null, reason, false);
+        }
+
+        /** After this refusal, the outcome of the next backend. */
+        private Outcome then(Outcome next) {
+            return next.user != null || reason.isEmpty()
+                    ? next
+                    : new Outcome(null, reason + "; " + next.reason, throttled || next.throttled);
         }
     }
 
-    /** Checks a response, by any mechanism that there is. */
-    public Outcome authenticate(Mechanism mechanism, byte[] response, Peer peer) {
+    /** Checks a response, by any mechanism that there is. The result is complete at once, unless a token has to be verified. */
+    public CompletableFuture<Outcome> authenticate(Mechanism mechanism, byte[] response, Peer peer) {
         return switch (mechanism) {
             case PLAIN -> byPassword(plain(response), peer);
             case AMQPLAIN -> byPassword(amqplain(response), peer);
-            case EXTERNAL -> byCertificate(peer);
+            case EXTERNAL -> completedFuture(byCertificate(peer));
             case ANONYMOUS -> byPassword(mechanisms.anonymous(), peer);
         };
     }
 
-    private Outcome byPassword(@Nullable Credentials credentials, Peer peer) {
-        return credentials == null
-                ? guarded("", peer, () -> Outcome.refused("malformed SASL response"))
-                : guarded(credentials.name(), peer, () -> {
-                    User user = users.apply(credentials.name());
-                    return user != null && !user.password().matches(credentials.password())
-                            ? Outcome.refused("wrong password for user '" + user.name() + "'")
-                            : admitted(user, credentials.name(), peer);
-                });
+    /** Checks a token alone. Tokens cannot be guessed, so their failures are not throttled. */
+    public CompletableFuture<Outcome> byToken(byte[] token, Peer peer) {
+        for (Backend backend : backends) {
+            if (backend instanceof Backend.Tokens tokens) {
+                return tokens.verify(new String(token, UTF_8))
+                        .thenApply(outcome -> outcome.user == null ? outcome : admitted(outcome.user, peer));
+            }
+        }
+        return completedFuture(Outcome.refused("auth_backends does not list oauth2"));
+    }
+
+    private CompletableFuture<Outcome> byPassword(@Nullable Credentials credentials, Peer peer) {
+        if (credentials == null) {
+            return completedFuture(
+                    counted("", peer, guarded("", peer, () -> Outcome.refused("malformed SASL response"))));
+        }
+        CompletableFuture<Outcome> outcome = completedFuture(Outcome.refused(""));
+        for (Backend backend : backends) {
+            outcome = outcome.thenCompose(before -> before.user != null
+                    ? completedFuture(before)
+                    : ask(backend, credentials, peer).thenApply(before::then));
+        }
+        return outcome.thenApply(last -> counted(credentials.name(), peer, last));
+    }
+
+    private CompletableFuture<Outcome> ask(Backend backend, Credentials credentials, Peer peer) {
+        if (backend instanceof Backend.Tokens) {
+            return byToken(credentials.password(), peer);
+        }
+        return completedFuture(guarded(credentials.name(), peer, () -> {
+            User user = users.apply(credentials.name());
+            return user != null && !user.password().matches(credentials.password())
+                    ? Outcome.refused("wrong password for user '" + user.name() + "'")
+                    : known(user, credentials.name(), peer);
+        }));
     }
 
     private Outcome byCertificate(Peer peer) {
+        if (!backends.contains(Backend.INTERNAL)) {
+            return Outcome.refused("certificate logins need the internal backend, which auth_backends does not list");
+        }
         X509Certificate certificate = peer.certificate();
         String name = certificate == null ? null : mechanisms.certificateName().of(certificate);
         if (name == null) {
@@ -88,17 +151,19 @@ public final class Authenticator {
                             : "the client certificate lacks the field that ssl_cert_login_from selects: "
                                     + DistinguishedName.of(certificate.getSubjectX500Principal()));
         }
-        return guarded(name, peer, () -> admitted(users.apply(name), name, peer));
+        return counted(name, peer, guarded(name, peer, () -> known(users.apply(name), name, peer)));
     }
 
-    private Outcome admitted(@Nullable User user, String name, Peer peer) {
-        if (user == null) {
-            return Outcome.refused("unknown user '" + name + "'");
-        } else if (loopbackUsers.contains(name) && !peer.isLocal()) {
-            return Outcome.refused("user '" + name + "' can only connect via localhost, not from "
+    private Outcome known(@Nullable User user, String name, Peer peer) {
+        return user == null ? Outcome.refused("unknown user '" + name + "'") : admitted(user, peer);
+    }
+
+    private Outcome admitted(Principal user, Peer peer) {
+        if (loopbackUsers.contains(user.name()) && !peer.isLocal()) {
+            return Outcome.refused("user '" + user.name() + "' can only connect via localhost, not from "
                     + peer.address().getHostAddress() + " (see loopback_users)");
         }
-        return new Outcome(user, "", false);
+        return Outcome.of(user);
     }
 
     /** Looks at a login only if not too many have failed. */
@@ -111,9 +176,13 @@ public final class Authenticator {
                             + ": try again in a minute",
                     true);
         }
-        Outcome outcome = login.get();
-        if (outcome.user == null) {
-            guard.failed(address, name);
+        return login.get();
+    }
+
+    /** A login has failed only when all backends have refused it. */
+    private Outcome counted(String name, Peer peer, Outcome outcome) {
+        if (outcome.user == null && !outcome.throttled) {
+            guard.failed(peer.address(), name);
         }
         return outcome;
     }

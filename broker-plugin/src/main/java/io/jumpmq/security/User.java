@@ -17,7 +17,8 @@ public record User(
         Set<String> tags,
         Map<String, Permission> permissions,
         Map<String, Map<String, TopicPermission>> topicPermissions,
-        UserLimits limits) {
+        UserLimits limits)
+        implements Principal {
     /** May do everything in the management interfaces. */
     public static final String ADMINISTRATOR = "administrator";
 
@@ -33,6 +34,28 @@ public record User(
     /** A user whom topics and limits do not bind. */
     public User(String name, PasswordHash password, Set<String> tags, Map<String, Permission> permissions) {
         this(name, password, tags, permissions, Map.of(), UserLimits.NONE);
+    }
+
+    @Override
+    public boolean mayEnter(String vhost) {
+        return permissions.containsKey(vhost);
+    }
+
+    @Override
+    public boolean allows(String vhost, Permission.Operation operation, String resource) {
+        Permission permission = permissions.get(vhost);
+        return permission != null && permission.allows(operation, resource);
+    }
+
+    @Override
+    public boolean restrictsTopics(String vhost, String exchange) {
+        return topicPermission(vhost, exchange) != null;
+    }
+
+    @Override
+    public boolean allowsTopic(String vhost, String exchange, Permission.Operation operation, String key) {
+        TopicPermission topics = topicPermission(vhost, exchange);
+        return topics == null || topics.allows(operation, key);
     }
 
     /** What counts on a topic exchange; null: every key is allowed. */

@@ -7,23 +7,24 @@ import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.security.User;
+import io.jumpmq.security.Authenticator;
+import io.jumpmq.security.Principal;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.LimitException;
 import io.jumpmq.value.ReplyCode;
 import java.util.OptionalInt;
 
 /** A connection that was let into a virtual host: who and where it is, what it may do there, and what it takes of its user's limits. */
-public record Admission(ConnectionContext context, User user, VirtualHost vhost) {
+public record Admission(ConnectionContext context, Principal user, VirtualHost vhost) {
     /**
      * Lets a connection in, of a user who may be there, as long as there are not too many; {@link #leave} has to be called once.
      *
      * @param refusal what it is when the user may not be there
      * @throws AmqpException this, or a {@link LimitException}
      */
-    public static Admission enter(ConnectionContext context, User user, VirtualHost vhost, ReplyCode refusal) {
+    public static Admission enter(ConnectionContext context, Principal user, VirtualHost vhost, ReplyCode refusal) {
         Broker broker = context.broker();
-        if (!user.permissions().containsKey(vhost.name())) {
+        if (!user.mayEnter(vhost.name())) {
             throw new AmqpException(
                     refusal, "access to vhost '" + vhost.name() + "' refused for user '" + user.name() + "'");
         }
@@ -65,9 +66,28 @@ public record Admission(ConnectionContext context, User user, VirtualHost vhost)
         context.broker().clusterLoad().userChannels().subtract(user.name(), 1);
     }
 
+    /**
+     * The same admission with a refreshed token.
+     *
+     * @throws AmqpException when the token was refused, is another user's, or lacks this virtual host
+     */
+    Admission refreshed(Authenticator.Outcome outcome, ReplyCode refusal) {
+        Principal next = outcome.user();
+        if (next == null) {
+            context.listener().failed("token refresh refused: " + outcome.reason());
+            throw new AmqpException(refusal, "the new token was refused; see the broker log for the reason");
+        }
+        if (!next.name().equals(user.name()) || !next.mayEnter(vhost.name())) {
+            throw new AmqpException(
+                    refusal,
+                    "the new token must give user '" + user.name() + "' access to vhost '" + vhost.name() + "'");
+        }
+        return new Admission(context, next, vhost);
+    }
+
     /** What the user may do at this moment. */
     public Authorization authorization() {
-        return Authorization.now(context.broker().catalog(), vhost, user.name());
+        return Authorization.now(context.broker().catalog(), vhost, user);
     }
 
     /** Who tells what one of its channels publishes and is delivered, where that is traced. */

@@ -2,21 +2,27 @@ package io.jumpmq.session;
 
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.Firehose;
+import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.DropReason;
-import io.jumpmq.security.User;
+import io.jumpmq.security.Principal;
+import io.jumpmq.security.Token;
+import io.jumpmq.value.ReplyCode;
 
 /** A connection whose user is known and in a virtual host, as far as that is the same in all protocols. */
 public abstract class Admitted implements Stage {
     private final PacedConnection<?> connection;
-    private final Admission admission;
+    private final Catalog catalog;
     private final PublisherFlow flow;
     private final AckBarrier ackBarrier;
+    private Admission admission;
+    private long tokenRefreshes;
 
     protected Admitted(PacedConnection<?> connection, Admission admission) {
         this.connection = connection;
+        this.catalog = connection.context().broker().catalog();
         this.admission = admission;
         this.flow = new PublisherFlow(connection.context(), connection.memory(), this::onAlarm);
         this.ackBarrier = new AckBarrier(
@@ -81,13 +87,40 @@ public abstract class Admitted implements Stage {
         return admission.vhost();
     }
 
-    public final User user() {
+    public final Principal user() {
         return admission.user();
     }
 
     /** What the user may do at this moment. */
     public final Authorization authorization() {
         return admission.authorization();
+    }
+
+    /** Changes whenever a route or a permission may have changed. A cached publishing target is valid until then. */
+    public final long routingVersion() {
+        return catalog.routingVersion() + tokenRefreshes;
+    }
+
+    /**
+     * Replaces the connection's token, and then goes on. A user with a password has nothing to replace.
+     *
+     * @param refusal closes the connection if the new token is not acceptable
+     */
+    public final void refreshToken(byte[] token, ReplyCode refusal, Runnable then) {
+        if (!(user() instanceof Token)) {
+            then.run();
+            return;
+        }
+        connection.await(context().authenticator().byToken(token, context().peer()), outcome -> {
+            admission = admission.refreshed(outcome, refusal);
+            tokenRefreshes++;
+            then.run();
+        });
+    }
+
+    @Override
+    public final boolean hasExpired(long wallMillis) {
+        return user() instanceof Token token && token.expiresAtMillis() <= wallMillis;
     }
 
     /** Who tells what one of its channels, or sessions, publishes and is delivered, where that is traced. */

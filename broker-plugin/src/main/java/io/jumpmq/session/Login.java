@@ -3,7 +3,8 @@ package io.jumpmq.session;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.Mechanism;
-import io.jumpmq.security.User;
+import io.jumpmq.security.Principal;
+import io.jumpmq.security.Token;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ public final class Login {
     /** What the client is told. */
     public interface Answer {
         /** Who it is. */
-        void admitted(User user, Mechanism mechanism);
+        void admitted(Principal user, Mechanism mechanism);
 
         /** That it was refused; the log was told why, and nobody else is. */
         void refused(String mechanism);
@@ -37,6 +38,11 @@ public final class Login {
         return context.authenticator().offeredTo(context.peer());
     }
 
+    /** The largest frame before a login: the protocol's own limit, unless the frame may carry a token. */
+    public static int maxFrameBytes(ConnectionContext context, int usual) {
+        return context.authenticator().acceptsTokens() ? usual + Token.MAX_BYTES : usual;
+    }
+
     /** The mechanism that the client has named; null, and an answer, when it was not offered. */
     public @Nullable Mechanism chosen(String name) {
         for (Mechanism offered : offeredTo(connection.context())) {
@@ -51,8 +57,13 @@ public final class Login {
     /** Looks at its response. */
     public void attempt(Mechanism mechanism, byte[] response) {
         ConnectionContext context = connection.context();
-        Authenticator.Outcome outcome = context.authenticator().authenticate(mechanism, response, context.peer());
-        NodeCounters events = context.broker().counters().events();
+        connection.await(
+                context.authenticator().authenticate(mechanism, response, context.peer()),
+                outcome -> conclude(mechanism, outcome));
+    }
+
+    private void conclude(Mechanism mechanism, Authenticator.Outcome outcome) {
+        NodeCounters events = connection.context().broker().counters().events();
         events.count(NodeCounters.Event.AMQP_LOGIN);
         if (outcome.user() != null) {
             answer.admitted(outcome.user(), mechanism);

@@ -1,9 +1,12 @@
 package io.jumpmq.session;
 
 import io.jumpmq.broker.flow.ConnectionMemory;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,6 +105,35 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         }
     }
 
+    /** Decodes nothing until another thread's result is there, and then goes on with it, unless the connection's state has changed. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The loop receives the failure too.
+    final <T> void await(CompletableFuture<T> result, Consumer<T> then) {
+        S waiting = state;
+        Receiver<CompletableFuture<T>> proceed = done -> {
+            try {
+                if (isIn(waiting)) {
+                    then.accept(done.join());
+                }
+            } catch (AmqpException e) {
+                fail(e);
+            } catch (RuntimeException | Error e) {
+                defect(e);
+            }
+        };
+        if (result.isDone()) {
+            proceed.receive(result);
+            return;
+        }
+        suspend();
+        result.whenComplete((value, failure) -> context.loop()
+                .submit(
+                        done -> {
+                            proceed.receive(done);
+                            resume();
+                        },
+                        result));
+    }
+
     @Override
     public final long pauseMillis() {
         long millis = memory.pauseMillis(state.pauseMillis());
@@ -192,6 +224,10 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         if (state.isHandshake() && nowMillis - context.bornMillis() > handshakeMillis) {
             context.listener().failed("handshake timed out after " + handshakeMillis + " ms (handshake_timeout)");
             close();
+        }
+        if (state.hasExpired(context.loop().wallMillis())) {
+            fail(new AmqpException(
+                    ReplyCode.ACCESS_REFUSED, "credential expired: refresh the token before it expires"));
         }
         if (state.isOver()) {
             return;

@@ -14,6 +14,11 @@ public interface Stage {
         return false;
     }
 
+    /** Whether the client's token has expired. */
+    default boolean hasExpired(long wallMillis) {
+        return false;
+    }
+
     /** Finds out whether the broker can take more, before anything is decoded. */
     default void look() {}
 

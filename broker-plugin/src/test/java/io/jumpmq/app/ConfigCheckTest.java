@@ -73,7 +73,7 @@ class ConfigCheckTest {
                         folder.resolve("secret").toString(),
                         "data is not a directory",
                         "queues[0] ('q')")
-                .endsWith("is not valid: 7 errors, 1 warning\n");
+                .endsWith("is not valid: 7 errors, 0 warnings\n");
     }
 
     @Test

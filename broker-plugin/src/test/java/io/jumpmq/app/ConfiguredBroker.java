@@ -20,7 +20,8 @@ final class ConfiguredBroker {
     }
 
     static JumpMq.Builder builder(Settings settings) {
-        JumpMq.Builder builder = JumpMq.builder().port(-1).threads(1).settings(settings);
+        JumpMq.Builder builder =
+                JumpMq.builder().port(-1).threads(1).settings(settings).backends(LoginSettings.backends(settings));
         new ListenerSettings(settings, "127.0.0.1").wanted().forEach(builder::listen);
         return builder;
     }

@@ -30,7 +30,11 @@ class LayersTest {
                 .definedBy("io.jumpmq.cli..", "io.jumpmq.config..")
                 .layer("rim")
                 .definedBy(
-                        "io.jumpmq.transport..", "io.jumpmq.management..", "io.jumpmq.store..", "io.jumpmq.cluster..")
+                        "io.jumpmq.transport..",
+                        "io.jumpmq.management..",
+                        "io.jumpmq.store..",
+                        "io.jumpmq.cluster..",
+                        "io.jumpmq.oauth..")
                 .layer("session")
                 .definedBy("io.jumpmq.session..")
                 .layer("broker")
@@ -91,7 +95,7 @@ class LayersTest {
 
     @Test
     void theRimsPackagesDoNotKnowEachOther() {
-        slices().matching("io.jumpmq.(transport|management|store|cluster)..")
+        slices().matching("io.jumpmq.(transport|management|store|cluster|oauth)..")
                 .should()
                 .notDependOnEachOther()
                 .check(CLASSES);
@@ -115,6 +119,17 @@ class LayersTest {
                 .resideOutsideOfPackages("io.jumpmq.amqp..", "io.jumpmq.session.amqp091..", "io.jumpmq.cli.perf..")
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.jumpmq.amqp..").and(not(annotatedWith(Deprecated.class))))
+                .check(CLASSES);
+    }
+
+    @Test
+    void onlyTheOauthPackageUsesTheJoseLibrary() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("io.jumpmq.oauth..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("com.nimbusds..")
                 .check(CLASSES);
     }
 

@@ -163,7 +163,7 @@ class SettingsTest {
                 .containsExactly(
                         "1: mqtt.vhost, 3: mqtt.prefetch: not supported: MQTT clients cannot connect",
                         "2: management.disable_stats: not supported: statistics are always collected",
-                        "4: auth_backends.1: not supported: only the internal authentication backend is available");
+                        "4: auth_backends.1: not supported: only the internal and oauth2 backends are available");
         assertThat(read("management.disable_stats = false\nauth_backends.1 = internal")
                         .warnings())
                 .as("as it is anyway")

@@ -25,8 +25,13 @@ class ReadmeIT {
     private static final long PATIENCE_SECONDS = 120;
 
     /** In the order of running: the hashing guide starts the server, and the security guide restarts it with HTTPS. */
-    private static final List<String> PAGES =
-            List.of("README.md", "docs/consistent-hashing.md", "docs/ring-file.md", "docs/cli.md", "docs/security.md");
+    private static final List<String> PAGES = List.of(
+            "README.md",
+            "docs/consistent-hashing.md",
+            "docs/ring-file.md",
+            "docs/cli.md",
+            "docs/security.md",
+            "docs/oauth2.md");
 
     /** Commands whose numbers are another machine's: of these the words are compared. */
     private static final Pattern MEASURED = Pattern.compile("\\./jumpmq (server|perf|demo|uniformity) .*");

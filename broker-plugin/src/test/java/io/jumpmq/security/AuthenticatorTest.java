@@ -47,7 +47,9 @@ class AuthenticatorTest {
     private static final Peer ELSEWHERE = address(10, 1, 2, 3);
 
     private Authenticator.Outcome plain(String response, Peer peer) {
-        return authenticator.authenticate(Mechanism.PLAIN, response.getBytes(UTF_8), peer);
+        return authenticator
+                .authenticate(Mechanism.PLAIN, response.getBytes(UTF_8), peer)
+                .join();
     }
 
     @Test
@@ -87,6 +89,7 @@ class AuthenticatorTest {
         assertThat(outcome.reason()).contains("'anybody' from 10.1.2.3").contains("try again in a minute");
         assertThat(authenticator
                         .authenticate(Mechanism.AMQPLAIN, amqplain("anybody", "pass\u00e9"), ELSEWHERE)
+                        .join()
                         .throttled())
                 .isTrue();
         assertThat(plain("\0anybody\0pass\u00e9", address(10, 1, 2, 4)).user()).isSameAs(ANYBODY);
@@ -96,10 +99,14 @@ class AuthenticatorTest {
     void anonymousIsWhomTheSettingsName() {
         assertThat(authenticator.offeredTo(HERE)).containsExactly(Mechanism.ANONYMOUS, Mechanism.PLAIN);
         byte[] trace = "somebody".getBytes(UTF_8);
-        assertThat(authenticator.authenticate(Mechanism.ANONYMOUS, trace, HERE).user())
+        assertThat(authenticator
+                        .authenticate(Mechanism.ANONYMOUS, trace, HERE)
+                        .join()
+                        .user())
                 .isSameAs(GUEST);
         assertThat(authenticator
                         .authenticate(Mechanism.ANONYMOUS, trace, ELSEWHERE)
+                        .join()
                         .reason())
                 .contains("can only connect via localhost");
     }
@@ -117,15 +124,18 @@ class AuthenticatorTest {
         byte[] response = amqplain("guest", "secret");
         assertThat(authenticator
                         .authenticate(Mechanism.AMQPLAIN, response, HERE)
+                        .join()
                         .user())
                 .isSameAs(GUEST);
         response[response.length - 1] ^= 1;
         assertThat(authenticator
                         .authenticate(Mechanism.AMQPLAIN, response, HERE)
+                        .join()
                         .user())
                 .isNull();
         assertThat(authenticator
                         .authenticate(Mechanism.AMQPLAIN, new byte[] {5, 1}, HERE)
+                        .join()
                         .user())
                 .isNull();
     }

@@ -174,8 +174,8 @@ public final class AccessResources {
                             ? queueType(fields)
                             : existing == null ? node.defaultQueueType() : existing.defaultQueueType()));
         }
-        if (existing == null) {
-            // As in RabbitMQ, whoever makes a virtual host may use it.
+        if (existing == null && call.user() instanceof User) {
+            // As in RabbitMQ, the creator of a virtual host may use it. A token has only its scopes.
             commands.add(new Command.SetPermission(name, call.user().name(), Permission.ALL));
         }
         if (!commands.isEmpty()) {

@@ -11,7 +11,7 @@ import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.node.Node;
-import io.jumpmq.security.User;
+import io.jumpmq.security.Principal;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -237,7 +237,7 @@ final class ScatterGather {
         }
         Map<String, @Nullable Object> question = new LinkedHashMap<>();
         question.put("part", name);
-        question.put("user", call.user().name());
+        ForwardedUser.write(call.user(), question);
         question.put("path", call.path());
         question.put("query", call.query());
         question.put("body", new String(call.body(), UTF_8));
@@ -282,7 +282,7 @@ final class ScatterGather {
 
     private Answer part(Fields question) {
         Function<Call, Answer> part = parts.get(question.requiredText("part"));
-        User user = node.broker().catalog().user(question.requiredText("user"));
+        Principal user = ForwardedUser.read(question, node.broker().catalog());
         if (part == null || user == null) {
             throw HttpError.notFound(); // Of a newer version, or not applied here yet.
         }

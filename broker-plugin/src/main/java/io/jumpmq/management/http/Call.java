@@ -13,6 +13,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.security.Permission;
+import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
 import io.jumpmq.value.AmqpException;
 import java.nio.ByteBuffer;
@@ -42,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 public record Call(
         Broker broker,
         Cluster cluster,
-        User user,
+        Principal user,
         Map<String, String> path,
         Map<String, Deque<String>> query,
         Function<String, @Nullable String> headers,
@@ -155,7 +156,7 @@ public record Call(
 
     /** Whether what is in a virtual host may be looked at. */
     public boolean sees(VirtualHost vhost) {
-        return isMonitor() || user.permissions().containsKey(vhost.name());
+        return isMonitor() || user.mayEnter(vhost.name());
     }
 
     /** The virtual hosts that may be looked at, in the order of their names. */
@@ -193,7 +194,7 @@ public record Call(
         if (vhost == null) {
             throw new HttpError(404, "not_found", "vhost_not_found");
         }
-        if (!user.permissions().containsKey(vhost.name())) {
+        if (!user.mayEnter(vhost.name())) {
             throw HttpError.notAuthorised("User not authorised to access virtual host");
         }
         return vhost;

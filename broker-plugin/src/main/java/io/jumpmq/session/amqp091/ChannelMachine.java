@@ -2,11 +2,13 @@ package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.metrics.ChannelCounters;
+import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -237,6 +239,15 @@ final class ChannelMachine {
     }
 
     // The end.
+
+    /** Throws ACCESS_REFUSED if the user may no longer read the queue of one of its consumers. */
+    void requireConsumersPermitted() {
+        Authorization authorization = connection.authorization();
+        consuming
+                .describe()
+                .forEach(consumer -> authorization.requireQueue(
+                        Operation.READ, consumer.queue().name()));
+    }
 
     /** A mistake ends this channel; the connection and its other channels go on. */
     void fail(AmqpException failure, int methodId) {

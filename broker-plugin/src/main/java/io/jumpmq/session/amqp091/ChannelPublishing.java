@@ -7,7 +7,6 @@ import io.jumpmq.amqp.Method;
 import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.ReplyAddresses;
-import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -20,6 +19,7 @@ import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
+import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
 import io.jumpmq.session.PublisherFlow;
 import io.jumpmq.value.AmqpException;
@@ -50,7 +50,6 @@ final class ChannelPublishing {
     private final DirectReplies replies;
     private final ContentWriter writer;
     private final ChannelCounters counters;
-    private final Catalog catalog;
     private final Publisher publisher;
     private final Publication.Settlement confirmed = this::onConfirmed;
     private final Publication.Settlement mandatoryConfirmed = this::onMandatoryConfirmed;
@@ -87,7 +86,6 @@ final class ChannelPublishing {
         this.replies = replies;
         this.writer = writer;
         this.counters = counters;
-        this.catalog = connection.context().broker().catalog();
         this.publisher = connection.newPublisher();
     }
 
@@ -251,7 +249,7 @@ final class ChannelPublishing {
 
     private Target target() {
         Target known = target;
-        long version = catalog.routingVersion();
+        long version = connection.routingVersion();
         if (known != null && known.name == exchangeName && known.version == version) {
             return known;
         }
@@ -272,7 +270,7 @@ final class ChannelPublishing {
             return header;
         }
         MessageProperties decoded = header.properties();
-        User user = connection.user();
+        Principal user = connection.user();
         if (decoded.userId() != null
                 && !decoded.userId().equals(user.name())
                 && !user.tags().contains(User.IMPERSONATOR)) {

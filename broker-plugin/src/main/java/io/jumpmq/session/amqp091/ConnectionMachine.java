@@ -4,6 +4,7 @@ import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.session.ConnectionContext;
+import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.Countdown;
 import io.jumpmq.session.Login;
 import io.jumpmq.session.PacedConnection;
@@ -34,6 +35,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     /** Offers what the server has. */
     void begin() {
         become(new Handshake.AwaitingStartOk(this));
+        frames.frameMax(Login.maxFrameBytes(context(), ConnectionSettings.FRAME_MIN_BYTES));
         String mechanisms = Login.offeredTo(context()).stream().map(Enum::name).collect(Collectors.joining(" "));
         send(0, new Method.ConnectionStart(0, 9, context().serverProperties(), mechanisms, "en_US"));
     }

@@ -4,7 +4,7 @@ import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.security.Mechanism;
-import io.jumpmq.security.User;
+import io.jumpmq.security.Principal;
 import io.jumpmq.session.Admission;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionSettings;
@@ -68,7 +68,7 @@ sealed interface Handshake extends ConnectionState {
     /** What becomes of a login. */
     record Answer(ConnectionMachine machine, Client client) implements Login.Answer {
         @Override
-        public void admitted(User user, Mechanism mechanism) {
+        public void admitted(Principal user, Mechanism mechanism) {
             ConnectionSettings settings = machine.context().settings();
             machine.send(
                     0,
@@ -89,7 +89,7 @@ sealed interface Handshake extends ConnectionState {
     }
 
     /** The client has logged in, and was told the server's limits. */
-    record AwaitingTuneOk(ConnectionMachine machine, Client client, User user) implements Handshake {
+    record AwaitingTuneOk(ConnectionMachine machine, Client client, Principal user) implements Handshake {
         @Override
         public void onMethod(Method method) {
             Method.ConnectionTuneOk tuneOk = expected(Method.ConnectionTuneOk.class, method);
@@ -125,7 +125,7 @@ sealed interface Handshake extends ConnectionState {
     }
 
     /** All is agreed on but the virtual host. */
-    record AwaitingOpen(ConnectionMachine machine, Client client, User user, Tuning tuning) implements Handshake {
+    record AwaitingOpen(ConnectionMachine machine, Client client, Principal user, Tuning tuning) implements Handshake {
         @Override
         public void onMethod(Method method) {
             Method.ConnectionOpen open = expected(Method.ConnectionOpen.class, method);

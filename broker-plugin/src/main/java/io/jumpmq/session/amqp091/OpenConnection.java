@@ -48,12 +48,23 @@ final class OpenConnection extends Admitted implements ConnectionState {
 
     @Override
     public void onMethod(Method method) {
-        if (method instanceof Method.ConnectionUpdateSecret) {
-            send(0, new Method.ConnectionUpdateSecretOk());
+        if (method instanceof Method.ConnectionUpdateSecret update) {
+            refreshToken(update.newSecret(), ReplyCode.NOT_ALLOWED, this::onSecretUpdated);
         } else if (method instanceof Method.ConnectionBlocked || method instanceof Method.ConnectionUnblocked) {
             return; // A client has nothing to block here; RabbitMQ ignores it, too.
         } else {
             throw new AmqpException(ReplyCode.CHANNEL_ERROR, "unexpected method in connection state running");
+        }
+    }
+
+    private void onSecretUpdated() {
+        send(0, new Method.ConnectionUpdateSecretOk());
+        for (ChannelMachine channel : List.copyOf(channels.values())) {
+            try {
+                channel.requireConsumersPermitted();
+            } catch (AmqpException e) {
+                failChannel(channel.number(), e, 0);
+            }
         }
     }
 

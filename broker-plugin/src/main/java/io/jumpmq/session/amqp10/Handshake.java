@@ -2,7 +2,7 @@ package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.security.Mechanism;
-import io.jumpmq.security.User;
+import io.jumpmq.security.Principal;
 import io.jumpmq.session.Admission;
 import io.jumpmq.session.Login;
 import io.jumpmq.value.AmqpException;
@@ -76,7 +76,8 @@ sealed interface Handshake extends ConnectionState {
 
         @Override
         public boolean take(ByteBuf in) {
-            FrameCodec.Frame frame = FrameCodec.get().read(in, FrameCodec.SASL, MAX_BYTES);
+            FrameCodec.Frame frame =
+                    FrameCodec.get().read(in, FrameCodec.SASL, Login.maxFrameBytes(machine.context(), MAX_BYTES));
             if (frame == null) {
                 return false;
             }
@@ -106,7 +107,7 @@ sealed interface Handshake extends ConnectionState {
         }
 
         @Override
-        public void admitted(User user, Mechanism mechanism) {
+        public void admitted(Principal user, Mechanism mechanism) {
             tell(SaslCode.OK);
             machine.become(new AwaitingHeader(machine, user, mechanism));
         }
@@ -125,7 +126,7 @@ sealed interface Handshake extends ConnectionState {
     }
 
     /** The client has logged in; AMQP begins with a header of its own. */
-    record AwaitingHeader(ConnectionMachine machine, User user, Mechanism mechanism) implements Handshake {
+    record AwaitingHeader(ConnectionMachine machine, Principal user, Mechanism mechanism) implements Handshake {
         @Override
         public boolean take(ByteBuf in) {
             if (in.readableBytes() < Long.BYTES) {
@@ -144,7 +145,7 @@ sealed interface Handshake extends ConnectionState {
     }
 
     /** All is known but limits and virtual host. */
-    record AwaitingOpen(ConnectionMachine machine, User user, Mechanism mechanism) implements Handshake {
+    record AwaitingOpen(ConnectionMachine machine, Principal user, Mechanism mechanism) implements Handshake {
         @Override
         public boolean take(ByteBuf in) {
             FrameCodec.Frame frame = FrameCodec.get().read(in, FrameCodec.AMQP, MAX_BYTES);

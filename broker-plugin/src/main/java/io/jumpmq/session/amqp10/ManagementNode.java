@@ -15,7 +15,7 @@ import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.broker.queue.QueueUnreachableException;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Permission.Operation;
-import io.jumpmq.security.User;
+import io.jumpmq.security.Principal;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -39,20 +39,22 @@ final class ManagementNode {
 
     private final ConnectionContext context;
     private final VirtualHost vhost;
-    private final User user;
-    private final Runnable recheckPermissions;
+    private final Client client;
     private final ManagementBindings bindings;
 
-    /**
-     * For a client that is in this virtual host.
-     *
-     * @param recheckPermissions checks all links of its connection again
-     */
-    ManagementNode(ConnectionContext context, VirtualHost vhost, User user, Runnable recheckPermissions) {
+    /** The connection that the node serves. */
+    interface Client {
+        Principal user();
+
+        /** Replaces its token, runs {@code accepted}, and checks the permissions of all links again. */
+        void replaceToken(byte[] token, Runnable accepted);
+    }
+
+    /** For a client that is in this virtual host. */
+    ManagementNode(ConnectionContext context, VirtualHost vhost, Client client) {
         this.context = context;
         this.vhost = vhost;
-        this.user = user;
-        this.recheckPermissions = recheckPermissions;
+        this.client = client;
         this.bindings = new ManagementBindings(this);
     }
 
@@ -66,8 +68,8 @@ final class ManagementNode {
      */
     void request(byte[] request, Consumer<byte[]> answer) {
         ManagementRequest asked = ManagementRequest.read(request);
-        ManagementAnswer client = new ManagementAnswer(asked.id(), answer);
-        answering(client, () -> carryOut(asked, client));
+        ManagementAnswer response = new ManagementAnswer(asked.id(), answer);
+        answering(response, () -> carryOut(asked, response));
     }
 
     private void carryOut(ManagementRequest request, ManagementAnswer answer) {
@@ -83,7 +85,7 @@ final class ManagementNode {
             case "GET /bindings" -> bindings.list(request.parameters(), answer);
             case "POST /bindings" -> bindings.bind(request, answer);
             case "DELETE /bindings/*" -> bindings.unbind(path.get(2), answer);
-            case "PUT /auth/tokens" -> refreshToken(answer);
+            case "PUT /auth/tokens" -> client.replaceToken(request.secret(), answer::done);
             default ->
                 throw new ManagementException(
                         ManagementAnswer.NOT_FOUND,
@@ -98,12 +100,6 @@ final class ManagementNode {
             route.append('/').append(i == 2 && !path.get(1).equals("auth") ? "*" : path.get(i));
         }
         return route.toString();
-    }
-
-    /** Passwords do not expire and there are no tokens, but the user's permissions may have changed. */
-    private void refreshToken(ManagementAnswer answer) {
-        answer.done();
-        recheckPermissions.run();
     }
 
     // Queues.
@@ -219,7 +215,11 @@ final class ManagementNode {
         }
         queue.requireAccess(context.id());
         QueueDeleter.delete(
-                context.broker(), context.loop(), queue, DeleteRequest.by(user.name()), awaiting(answer, reply -> {
+                context.broker(),
+                context.loop(),
+                queue,
+                DeleteRequest.by(client.user().name()),
+                awaiting(answer, reply -> {
                     int ready = reply.orThrow();
                     context.listener().removed(queue, "deleted", ready);
                     count(ready, answer);
@@ -330,7 +330,7 @@ final class ManagementNode {
 
     /** What the user may do at this moment. */
     Authorization authorization() {
-        return Authorization.now(context.broker().catalog(), vhost, user.name());
+        return Authorization.now(context.broker().catalog(), vhost, client.user());
     }
 
     /**
@@ -348,7 +348,9 @@ final class ManagementNode {
                 answer.refuse(status(failure, conflict), String.valueOf(failure.getMessage()));
             }
         });
-        context.broker().commands().submit(context.loop(), command, user.name(), true, made);
+        context.broker()
+                .commands()
+                .submit(context.loop(), command, client.user().name(), true, made);
     }
 
     /** Receives what another loop answers, on which the client's answer depends. */

@@ -21,8 +21,11 @@ import org.jspecify.annotations.Nullable;
  * @param path its segments, of which the first is empty; percent-encoded
  * @param query what follows a question mark; empty if none does
  * @param body the fields of a map; none if it has no such body
+ * @param secret the body if it is a binary or a string, as a token is; otherwise empty
  */
-record ManagementRequest(@Nullable Object id, String method, List<String> path, String query, FieldTable body) {
+@SuppressWarnings("ArrayRecordComponent") // Never compared.
+record ManagementRequest(
+        @Nullable Object id, String method, List<String> path, String query, FieldTable body, byte[] secret) {
 
     /**
      * Reads a message.
@@ -40,12 +43,15 @@ record ManagementRequest(@Nullable Object id, String method, List<String> path, 
     private static ManagementRequest read(Sections sections) {
         PropertiesSection properties = PropertiesSection.NONE;
         FieldTable body = FieldTable.EMPTY;
+        byte[] secret = new byte[0];
         while (!sections.isEnd()) {
             if (sections.is(Sections.PROPERTIES)) {
                 properties = PropertiesSection.read(sections.in());
                 sections.next();
             } else if (sections.is(Sections.VALUE)) {
+                ByteBuf value = sections.in().duplicate();
                 body = body(sections.in());
+                secret = secret(value);
                 sections.next();
             } else {
                 sections.skip();
@@ -62,7 +68,8 @@ record ManagementRequest(@Nullable Object id, String method, List<String> path, 
                 method,
                 List.of((mark < 0 ? to : to.substring(0, mark)).split("/", -1)),
                 mark < 0 ? "" : to.substring(mark + 1),
-                body);
+                body,
+                secret);
     }
 
     private static FieldTable body(ByteBuf in) {
@@ -79,6 +86,13 @@ record ManagementRequest(@Nullable Object id, String method, List<String> path, 
         fields.add(in, name -> name);
         in.readerIndex(end);
         return fields.table();
+    }
+
+    private static byte[] secret(ByteBuf in) {
+        int type = Values.type(in);
+        byte[] bytes = new byte[Values.isBinary(type) || Values.isText(type) ? Values.length(in, type) : 0];
+        in.readBytes(bytes);
+        return bytes;
     }
 
     /** The query's parameters, decoded; there a plus sign is a space. */

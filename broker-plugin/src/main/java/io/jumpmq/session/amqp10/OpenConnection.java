@@ -43,7 +43,7 @@ import org.apache.qpid.proton.engine.Session;
 import org.jspecify.annotations.Nullable;
 
 /** A connection whose user is known and in a virtual host: its sessions, and what they ask of it. */
-final class OpenConnection extends Admitted implements ConnectionState {
+final class OpenConnection extends Admitted implements ManagementNode.Client, ConnectionState {
     /** As many sessions as RabbitMQ lets a connection have, and links a session. */
     static final int MAX_SESSIONS = 64;
 
@@ -417,9 +417,12 @@ final class OpenConnection extends Admitted implements ConnectionState {
         }
     }
 
-    /** Ends each session with a link that the user may no longer have. */
-    void recheckPermissions() {
-        sessions().forEach(SessionMachine::recheckPermissions);
+    @Override
+    public void replaceToken(byte[] token, Runnable accepted) {
+        refreshToken(token, ReplyCode.ACCESS_REFUSED, () -> {
+            accepted.run();
+            sessions().forEach(SessionMachine::recheckPermissions);
+        });
     }
 
     AlarmGate gate() {

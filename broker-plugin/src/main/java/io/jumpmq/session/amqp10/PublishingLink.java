@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.ReplyAddresses;
-import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -15,6 +14,7 @@ import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
+import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -56,7 +56,6 @@ final class PublishingLink implements LinkMachine {
     private final @Nullable QueueRecord queue;
 
     private final ChannelCounters counters;
-    private final Catalog catalog;
     private final VirtualHost vhost;
     private final Publisher publisher;
     private final Assembly assembly;
@@ -87,7 +86,6 @@ final class PublishingLink implements LinkMachine {
         this.link = link;
         this.address = address;
         this.counters = session.counters();
-        this.catalog = session.connection().context().broker().catalog();
         this.vhost = session.connection().vhost();
         this.publisher = session.connection().newPublisher();
         this.assembly = new Assembly(session.connection().machine());
@@ -234,7 +232,7 @@ final class PublishingLink implements LinkMachine {
         @Override
         public boolean tryPublish() {
             try {
-                if (where.version != catalog.routingVersion()) {
+                if (where.version != session.connection().routingVersion()) {
                     where = destination(where.name);
                     queues = route(where, message);
                 }
@@ -308,7 +306,7 @@ final class PublishingLink implements LinkMachine {
     }
 
     private void requireOwnName(@Nullable String userId) {
-        User user = session.connection().user();
+        Principal user = session.connection().user();
         if (userId != null && !userId.equals(user.name()) && !user.tags().contains(User.IMPERSONATOR)) {
             throw new ConditionException(
                     AmqpError.UNAUTHORIZED_ACCESS,
@@ -318,7 +316,7 @@ final class PublishingLink implements LinkMachine {
 
     private Destination destination(String name) {
         Destination known = destination;
-        long version = catalog.routingVersion();
+        long version = session.connection().routingVersion();
         if (known != null && known.version == version && known.name.equals(name)) {
             return known;
         }
@@ -356,7 +354,7 @@ final class PublishingLink implements LinkMachine {
             case ACCEPTED -> settle(delivery, Accepted.getInstance());
             case REFUSED -> reject(delivery, FULL);
             case UNKNOWN -> reject(delivery, HOME_LOST);
-            case UNREACHABLE, DELETED -> settle(delivery, Released.getInstance());
+            case UNREACHABLE, DELETED, STALE -> settle(delivery, Released.getInstance());
         }
         topUp();
         session.connection().flushLater();

@@ -30,8 +30,7 @@ final class RequestLink implements LinkMachine {
         this.session = session;
         this.link = link;
         OpenConnection connection = session.connection();
-        this.node = new ManagementNode(
-                connection.context(), connection.vhost(), connection.user(), connection::recheckPermissions);
+        this.node = new ManagementNode(connection.context(), connection.vhost(), connection);
         this.assembly = new Assembly(connection.machine());
         link.setSource(link.getRemoteSource());
         link.setTarget(Termini.target(target));

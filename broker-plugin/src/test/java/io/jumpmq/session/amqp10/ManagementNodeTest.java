@@ -11,6 +11,7 @@ import io.jumpmq.broker.catalog.VhostLimits;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.security.Peer;
 import io.jumpmq.security.Permission;
+import io.jumpmq.security.Principal;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConnectionListener;
 import io.jumpmq.session.ConnectionOutput;
@@ -77,11 +78,18 @@ class ManagementNodeTest {
                 FieldTable.of(Map.of("node", "jumpmq@here")),
                 new NoSocket(),
                 new Log());
-        return new ManagementNode(
-                context,
-                node.vhost(),
-                Objects.requireNonNull(node.broker().catalog().user("guest")),
-                () -> {});
+        return new ManagementNode(context, node.vhost(), new ManagementNode.Client() {
+            @Override
+            public Principal user() {
+                return Objects.requireNonNull(node.broker().catalog().user("guest"));
+            }
+
+            @Override
+            public void replaceToken(byte[] token, Runnable accepted) {
+                assertThat(token).asString(UTF_8).isEqualTo("token");
+                accepted.run();
+            }
+        });
     }
 
     @AfterEach

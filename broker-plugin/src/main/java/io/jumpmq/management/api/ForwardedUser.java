@@ -1,0 +1,58 @@
+package io.jumpmq.management.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.security.Principal;
+import io.jumpmq.security.Scope;
+import io.jumpmq.security.Token;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The user in a request that one node forwards to another. The catalog does not know a token's holder, so the request carries the
+ * token's grants. It then omits the field {@code user}: an older node would answer with the rights of a catalog user of that name.
+ */
+final class ForwardedUser {
+    private static final String USER = "user";
+    private static final String TOKEN = "token";
+
+    private ForwardedUser() {}
+
+    static void write(Principal user, Map<String, @Nullable Object> question) {
+        if (user instanceof Token token) {
+            question.put(
+                    TOKEN,
+                    Map.of(
+                            "name", token.name(),
+                            "tags", token.tags(),
+                            "scopes",
+                                    token.scopes().stream().map(Scope::toString).toList(),
+                            "expires", token.expiresAtMillis()));
+        } else {
+            question.put(USER, user.name());
+        }
+    }
+
+    /** Null: this node's catalog has no such user yet. */
+    static @Nullable Principal read(Fields question, Catalog catalog) {
+        JsonNode token = question.node().get(TOKEN);
+        if (token == null) {
+            return catalog.user(question.requiredText(USER));
+        }
+        return new Token(
+                token.path("name").asText(),
+                texts(token.path("tags")).collect(Collectors.toSet()),
+                texts(token.path("scopes"))
+                        .flatMap(scope -> Scope.parse(scope).stream())
+                        .toList(),
+                token.path("expires").asLong());
+    }
+
+    private static Stream<String> texts(JsonNode list) {
+        return StreamSupport.stream(list.spliterator(), false).map(JsonNode::asText);
+    }
+}

@@ -1,0 +1,103 @@
+package io.jumpmq.oauth;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import com.nimbusds.jose.jwk.JWK;
+import java.time.Clock;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A cache of a provider's JWKS. An unknown key id triggers a fetch, which all waiting logins share. A cache that is five minutes old is
+ * fetched again, so that a withdrawn key stops working. A failed fetch keeps the cached keys. No method blocks.
+ */
+public final class PublishedKeys {
+    /** The id of a key that has none. */
+    private static final String DEFAULT_ID = "default";
+
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.oauth");
+    private static final long MAX_AGE_MILLIS = 300_000;
+
+    /** Tokens with invented key ids cannot cause more fetches than one in this time. */
+    private static final long FETCH_INTERVAL_MILLIS = 1_000;
+
+    /** How long a login with a cached key waits for a slow provider. */
+    private static final long REVALIDATION_MILLIS = 1_000;
+
+    private final KeyEndpoint endpoint;
+    private final Clock clock;
+
+    private List<JWK> keys = List.of();
+    private @Nullable String lastFailure;
+    private CompletableFuture<?> fetch = CompletableFuture.completedFuture(null);
+    private long fetchedAtMillis;
+
+    /** An empty cache. */
+    public PublishedKeys(KeyEndpoint endpoint, Clock clock) {
+        this.endpoint = endpoint;
+        this.clock = clock;
+    }
+
+    /** The keys with this id; none if the provider does not publish it. */
+    synchronized CompletableFuture<List<JWK>> find(String id) {
+        List<JWK> cached = cached(id);
+        if (cached.isEmpty()) {
+            return refresh().thenApply(done -> fetched(id));
+        }
+        return ageMillis() < MAX_AGE_MILLIS
+                ? CompletableFuture.completedFuture(cached)
+                : refresh().thenApply(done -> cached(id)).completeOnTimeout(cached, REVALIDATION_MILLIS, MILLISECONDS);
+    }
+
+    private synchronized List<JWK> cached(String id) {
+        return keys.stream()
+                .filter(key -> id.equals(Objects.requireNonNullElse(key.getKeyID(), DEFAULT_ID)))
+                .toList();
+    }
+
+    private synchronized List<JWK> fetched(String id) {
+        if (lastFailure != null) {
+            throw new InvalidTokenException("cannot fetch its signing key from " + endpoint + ": " + lastFailure);
+        }
+        return cached(id);
+    }
+
+    /** The clock may have been set back. */
+    private long ageMillis() {
+        return Math.abs(clock.millis() - fetchedAtMillis);
+    }
+
+    private CompletableFuture<?> refresh() {
+        if (fetch.isDone()) {
+            long delay = Math.max(0, FETCH_INTERVAL_MILLIS - ageMillis());
+            fetch = CompletableFuture.completedFuture(endpoint)
+                    .thenComposeAsync(KeyEndpoint::fetch, CompletableFuture.delayedExecutor(delay, MILLISECONDS))
+                    .handle(this::store);
+        }
+        return fetch;
+    }
+
+    private synchronized List<JWK> store(@Nullable List<JWK> published, @Nullable Throwable failure) {
+        fetchedAtMillis = clock.millis();
+        if (published != null) {
+            keys = published;
+            lastFailure = null;
+            return keys;
+        }
+        String reason = String.valueOf(failure instanceof CompletionException ? failure.getCause() : failure);
+        if (!reason.equals(lastFailure)) {
+            LOG.warn(
+                    "Cannot fetch OAuth 2 signing keys from {}: {}. The {} cached keys stay in use",
+                    endpoint,
+                    reason,
+                    keys.size());
+        }
+        lastFailure = reason;
+        return keys;
+    }
+}

@@ -1,0 +1,116 @@
+package io.jumpmq.oauth;
+
+import static io.jumpmq.oauth.InvalidTokenException.quoted;
+
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import io.jumpmq.security.Authenticator.Outcome;
+import io.jumpmq.security.Backend;
+import io.jumpmq.security.Token;
+import java.text.ParseException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** The OAuth 2 backend. The audience selects a resource server, whose provider checks the signature; the claims then grant access. */
+public final class TokenBackend implements Backend.Tokens {
+    private static final int THREADS = 2;
+    private static final int IDLE_SECONDS = 30;
+
+    /** A fresh token is valid although the issuer's clock is this far ahead. */
+    private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
+
+    private final List<ResourceServer> servers;
+    private final Clock clock;
+
+    /** A connection has one login in flight, so the connection limits bound the queue. */
+    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
+            THREADS, THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+                Thread thread = new Thread(task, "jumpmq-oauth");
+                thread.setDaemon(true);
+                return thread;
+            });
+
+    /** Starts no thread and sends no request before the first token arrives. */
+    public TokenBackend(List<ResourceServer> servers, Clock clock) {
+        this.servers = List.copyOf(servers);
+        this.clock = clock;
+        threads.allowCoreThreadTimeOut(true);
+    }
+
+    @Override
+    public CompletableFuture<Outcome> verify(String token) {
+        if (token.length() > Token.MAX_BYTES || token.indexOf('.') < 0) {
+            return CompletableFuture.completedFuture(
+                    Outcome.refused("the password is not a JWT of at most " + Token.MAX_BYTES + " bytes"));
+        }
+        return CompletableFuture.completedFuture(token)
+                .thenComposeAsync(this::check, threads)
+                .thenApply(Outcome::of)
+                .exceptionally(TokenBackend::refusal);
+    }
+
+    private static Outcome refusal(Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        return Outcome.refused("invalid token: "
+                + (cause instanceof InvalidTokenException invalid ? invalid.getMessage() : quoted(cause)));
+    }
+
+    private CompletableFuture<Token> check(String token) {
+        try {
+            SignedJWT jwt = SignedJWT.parse(token); // Refuses the algorithm "none", and encrypted tokens.
+            JWTClaimsSet claims = jwt.getJWTClaimsSet();
+            ResourceServer server = server(claims.getAudience());
+            return server.provider()
+                    .verify(jwt, claims.getIssuer(), threads)
+                    .thenApply(signed -> server.grant(claims.getClaims(), expiry(claims, server)));
+        } catch (ParseException e) {
+            throw new InvalidTokenException("it is not a signed JWT");
+        }
+    }
+
+    private ResourceServer server(List<String> claim) {
+        List<String> audience =
+                claim.stream().flatMap(one -> Stream.of(one.split(" ", -1))).toList();
+        List<ResourceServer> named = servers.stream()
+                .filter(server -> audience.contains(server.id()))
+                .toList();
+        List<ResourceServer> candidates = named.isEmpty()
+                ? servers.stream().filter(server -> !server.verifiesAudience()).toList()
+                : named;
+        if (candidates.size() != 1) {
+            throw new InvalidTokenException("its audience " + quoted(audience) + " must name exactly one of "
+                    + servers.stream().map(ResourceServer::id).toList() + " (auth_oauth2.resource_server_id)");
+        }
+        return candidates.get(0);
+    }
+
+    /** When a token that is valid now expires. */
+    private long expiry(JWTClaimsSet claims, ResourceServer server) {
+        Instant now = clock.instant();
+        if (claims.getNotBeforeTime() != null) {
+            Instant start = claims.getNotBeforeTime().toInstant();
+            if (start.isAfter(now.plus(CLOCK_SKEW))) {
+                throw new InvalidTokenException("it is not valid before " + start);
+            }
+        }
+        if (claims.getExpirationTime() == null) {
+            if (server.requiresExpiry()) {
+                throw new InvalidTokenException("it has no expiry (auth_oauth2.require_exp)");
+            }
+            return Long.MAX_VALUE;
+        }
+        Instant end = claims.getExpirationTime().toInstant();
+        if (!end.isAfter(now)) {
+            throw new InvalidTokenException("it expired at " + end);
+        }
+        return end.toEpochMilli();
+    }
+}

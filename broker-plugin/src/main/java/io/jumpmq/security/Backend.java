@@ -1,0 +1,17 @@
+package io.jumpmq.security;
+
+import java.util.concurrent.CompletableFuture;
+
+/** An entry of {@code auth_backends}. */
+public sealed interface Backend {
+    Backend INTERNAL = new Internal();
+
+    /** The catalog's users. */
+    record Internal() implements Backend {}
+
+    /** Takes the password as an OAuth 2 token, and ignores the user name. */
+    non-sealed interface Tokens extends Backend {
+        /** Returns at once. The result completes normally, on any thread, within a few seconds. */
+        CompletableFuture<Authenticator.Outcome> verify(String token);
+    }
+}

@@ -1,0 +1,24 @@
+package io.jumpmq.security;
+
+import io.jumpmq.security.Permission.Operation;
+import java.util.Set;
+
+/** A client that has logged in: a {@link User} of the catalog, or the holder of a {@link Token}. */
+public sealed interface Principal permits User, Token {
+    String name();
+
+    /** Such as {@link User#ADMINISTRATOR}. */
+    Set<String> tags();
+
+    /** Whether it may connect to a virtual host. */
+    boolean mayEnter(String vhost);
+
+    /** Whether it may do this to the queue or exchange with this name. */
+    boolean allows(String vhost, Operation operation, String resource);
+
+    /** Whether its access to a topic exchange depends on the routing key. */
+    boolean restrictsTopics(String vhost, String exchange);
+
+    /** Whether it may publish or bind with this routing key on a topic exchange. */
+    boolean allowsTopic(String vhost, String exchange, Operation operation, String key);
+}

@@ -1,0 +1,42 @@
+package io.jumpmq.transport;
+
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/** TLS for the broker's own HTTPS requests. */
+public final class ClientTls {
+    private ClientTls() {}
+
+    /**
+     * A context without a client certificate.
+     *
+     * @param verifies false: any server certificate is accepted
+     * @param authorities a PEM file; null: the CAs that Java trusts
+     * @param depth the most intermediate certificates in a server's chain
+     */
+    public static SSLContext context(boolean verifies, @Nullable Path authorities, int depth)
+            throws FileSystemException {
+        List<X509Certificate> trusted =
+                authorities == null ? null : PemFile.read(authorities).certificates();
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(
+                    null,
+                    verifies
+                            ? new TrustManager[] {new PeerVerifier(trusted, depth)}
+                            : InsecureTrustManagerFactory.INSTANCE.getTrustManagers(),
+                    null);
+            return context;
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException("this Java has no TLS", e);
+        }
+    }
+}
