@@ -11,13 +11,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Decides which followers a leader waits for, and asks the catalog to add them to the in-sync set or to remove them. */
 final class InSyncPolicy {
-    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
-
     /** A follower is slow when a record that enough others have flushed is this old. */
     private static final long SLOW_MILLIS = 500;
 
@@ -78,11 +74,7 @@ final class InSyncPolicy {
         probation.slowAtMillis = now;
         probation.isServed = false;
         probation.keepsUpSinceMillis = 0;
-        LOG.info(
-                "The replica of {} on node {} is too slow and out of sync; it returns after keeping up for {} s",
-                leadership,
-                shared.nameOf(node),
-                probation.millis / 1_000);
+        shared.logSlow(leadership, node);
     }
 
     void review(ReplicaSet set) {

@@ -16,9 +16,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** What the replicas of one loop share: lanes, the flush at the end of a turn, proposals and a timer. */
 final class ReplicaLoop {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+    private static final long LOG_MILLIS = 10_000;
     private static final long REVIEW_MILLIS = 100;
     private static final long SWEEP_MILLIS = 600_000;
 
@@ -45,6 +49,7 @@ final class ReplicaLoop {
     private record Proposal(ReplicaRequest request, Receiver<Outcome> answer) {}
 
     private final Map<Destination, LeaderLane> outgoing = new HashMap<>();
+    private final Map<NodeId, Long> loggedSlowMillis = new HashMap<>();
     private final Runnable endTurn = this::endTurn;
     private List<Safety> written = new ArrayList<>();
     private List<Proposal> proposals = new ArrayList<>();
@@ -144,6 +149,18 @@ final class ReplicaLoop {
         List<Runnable> due = reviews;
         reviews = new ArrayList<>();
         due.forEach(Runnable::run);
+    }
+
+    /** A slow node falls out of sync for thousands of queues at once, so only the first is logged. */
+    void logSlow(Leadership queue, NodeId follower) {
+        Long last = loggedSlowMillis.get(follower);
+        if (last == null || loop.nowMillis() - last >= LOG_MILLIS) {
+            loggedSlowMillis.put(follower, loop.nowMillis());
+            LOG.warn(
+                    "Node {} is too slow for {} and perhaps other queues: its replicas are out of sync until they keep up again",
+                    nameOf(follower),
+                    queue);
+        }
     }
 
     /** A node's name, for messages. */
