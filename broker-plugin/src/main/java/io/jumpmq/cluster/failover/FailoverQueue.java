@@ -47,6 +47,9 @@ public final class FailoverQueue implements QueuePort {
 
     private volatile Route route;
 
+    /** Null unless the queue has been moved by the rules of an earlier release. */
+    volatile @Nullable LegacyMove legacyMove;
+
     /** When a loop first found the queue without a working leader. */
     private volatile long downSinceMillis = NEVER;
 
@@ -149,21 +152,33 @@ public final class FailoverQueue implements QueuePort {
 
     @Override
     public void publish(Loop from, Message message) {
-        QueuePort direct = direct(from);
-        if (direct != null) {
-            direct.publish(from, message);
-        } else {
-            on(from).publishes.add(message, null);
-        }
+        publish(from, message, null);
     }
 
     @Override
     public void publish(Loop from, Publication publication) {
-        QueuePort direct = direct(from);
-        if (direct != null) {
-            direct.publish(from, publication);
+        publish(from, publication.message(), publication);
+    }
+
+    private void publish(Loop from, Message message, @Nullable Publication publication) {
+        QueuePort direct = direct(from); // First: a move is set before the route to its target.
+        LegacyMove move = legacyMove;
+        if (move == null || !move.publish(from, message, publication)) {
+            publish(from, direct, message, publication);
+        }
+    }
+
+    void publishToLeader(Loop from, Message message, @Nullable Publication publication) {
+        publish(from, direct(from), message, publication);
+    }
+
+    private void publish(Loop from, @Nullable QueuePort direct, Message message, @Nullable Publication publication) {
+        if (direct == null) {
+            on(from).publishes.add(message, publication);
+        } else if (publication == null) {
+            direct.publish(from, message);
         } else {
-            on(from).publishes.add(publication.message(), publication);
+            direct.publish(from, publication);
         }
     }
 
@@ -174,7 +189,8 @@ public final class FailoverQueue implements QueuePort {
     @Override
     public @Nullable HomeCongestion congestion() {
         Route now = route;
-        HomeCongestion atLeader = now.port().congestion();
+        LegacyMove move = legacyMove;
+        HomeCongestion atLeader = move == null ? now.port().congestion() : move.congestion(now.port());
         if (atLeader != null || now.replicas() == null) {
             return atLeader;
         }
@@ -281,6 +297,15 @@ public final class FailoverQueue implements QueuePort {
 
     @Override
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
+        LegacyMove move = legacyMove;
+        if (move == null) {
+            purgeLeader(from, answer);
+        } else {
+            move.purge(from, answer);
+        }
+    }
+
+    void purgeLeader(Loop from, Receiver<QueueReply<Integer>> answer) {
         on(from).requests.sendAtMostOnce((leader, reply) -> leader.purge(from, reply), answer);
     }
 

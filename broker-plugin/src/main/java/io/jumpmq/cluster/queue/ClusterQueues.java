@@ -19,6 +19,7 @@ import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.runtime.QueueRegistry;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import io.jumpmq.cluster.failover.FailoverQueue;
+import io.jumpmq.cluster.failover.LegacyMove;
 import io.jumpmq.cluster.failover.Origins;
 import io.jumpmq.cluster.failover.Route;
 import io.jumpmq.cluster.link.LaneAcceptor;
@@ -53,7 +54,7 @@ public final class ClusterQueues implements QueuePlacement {
     private volatile @Nullable Parts parts;
 
     /** What needs the parts of the node, which is built after its placement. */
-    private record Parts(Loop catalogLoop, Replicas replicas, Origins origins) {}
+    private record Parts(QueueContext node, Replicas replicas, Origins origins) {}
 
     /**
      * Those that a node sees.
@@ -98,10 +99,7 @@ public final class ClusterQueues implements QueuePlacement {
 
     @Override
     public void attach(QueueContext node) {
-        parts = new Parts(
-                node.commands().loop(),
-                new Replicas(node, formats, links),
-                new Origins(self, loops, node.memory(), drops));
+        parts = new Parts(node, new Replicas(node, formats, links), new Origins(self, loops, node.memory(), drops));
     }
 
     private Parts parts() {
@@ -127,6 +125,7 @@ public final class ClusterQueues implements QueuePlacement {
     public QueuePort place(QueueRecord queue, QueueRegistry here) {
         replicas().update(queue);
         FailoverQueue port = new FailoverQueue(queue, route(queue, here, null), parts().origins);
+        followMove(queue, here, port, port.route());
         connect(queue, port, nodes(port.route()));
         return port;
     }
@@ -138,6 +137,7 @@ public final class ClusterQueues implements QueuePlacement {
         Route before = port.route();
         Route next = route(queue, here, before.leadsTo(queue.site()) ? before : null);
         connect(queue, port, nodes(next));
+        followMove(queue, here, port, next);
         port.follow(next);
         if (!before.leadsTo(next.site())) {
             closeRemote(before);
@@ -148,9 +148,24 @@ public final class ClusterQueues implements QueuePlacement {
     public void deleted(QueueRecord queue, QueueRegistry here) {
         replicas().deleted(queue);
         FailoverQueue port = (FailoverQueue) queue.port();
-        port.deleted(parts().catalogLoop);
+        port.deleted(parts().node.commands().loop());
+        followMove(queue, here, port, port.route());
         closeRemote(port.route());
         connect(queue, port, List.of());
+    }
+
+    private void followMove(QueueRecord queue, QueueRegistry here, FailoverQueue port, Route next) {
+        LegacyMove.update(parts().node, port, next, source -> {
+            NodeId node = source.node().node();
+            return node.equals(self.node())
+                    ? Objects.requireNonNullElse(here.localQueue(source.id()), absent(queue))
+                    : remote(queue, source).get();
+        });
+    }
+
+    private LeaderPort absent(QueueRecord queue) {
+        DropReason reason = queue.isRecoverable() ? DropReason.UNREACHABLE : DropReason.QUEUE_DELETED;
+        return new UnreachableQueue(queue.name(), () -> drops.count(reason, queue, 1));
     }
 
     /** @param before the previous route, if it led to the same replica */
@@ -159,10 +174,9 @@ public final class ClusterQueues implements QueuePlacement {
         ReplicaSet set = queue.replicas();
         NodeId node = site.node().node();
         if (!node.equals(self.node())) {
-            return new Route(site, set, false, before != null ? before.leader() : remote(queue, home(node)));
+            return new Route(site, set, false, before != null ? before.leader() : remote(queue, site));
         }
-        DropReason reason = queue.isRecoverable() ? DropReason.UNREACHABLE : DropReason.QUEUE_DELETED;
-        LeaderPort absent = new UnreachableQueue(queue.name(), () -> drops.count(reason, queue, 1));
+        LeaderPort absent = absent(queue);
         Supplier<LeaderPort> lookUp = () -> Objects.requireNonNullElse(here.localQueue(site.id()), absent);
         if (set != null) {
             return new Route(site, set, true, lookUp);
@@ -171,8 +185,9 @@ public final class ClusterQueues implements QueuePlacement {
         return new Route(site, null, only != absent, () -> only);
     }
 
-    private static Supplier<LeaderPort> remote(QueueRecord queue, Home home) {
-        RemoteQueue remote = new RemoteQueue(queue, queue.site().id(), home);
+    private Supplier<LeaderPort> remote(QueueRecord queue, QueueSite site) {
+        Home home = home(site.node().node());
+        RemoteQueue remote = new RemoteQueue(queue, site.id(), home);
         home.add(remote);
         return () -> remote;
     }
