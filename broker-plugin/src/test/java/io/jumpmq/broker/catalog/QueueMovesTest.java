@@ -14,7 +14,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A queue on the first of three nodes. */
+/** A queue on the first of three nodes, which older nodes move by the rules from before replication. */
 class QueueMovesTest {
     private static final String V = CatalogUnderTest.V;
 
@@ -30,9 +30,9 @@ class QueueMovesTest {
 
     @BeforeEach
     void declare() {
-        ClusterRecord.founding(new UUID(1, 1), member(1)).forEach(catalog.catalog::apply);
+        catalog.catalog.apply(new Change.ClusterFounded(new UUID(1, 1), node(1).node()));
         for (int number = 1; number <= 3; number++) {
-            catalog.run(new Command.AdmitMember(member(number), ClusterRecord.CATALOG_VERSION));
+            catalog.run(new Command.AdmitMember(member(number), ClusterRecord.REPLICATION - 1));
             catalog.run(new Command.ReleaseNode(node(number)));
         }
         declare("q", true, false);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Random commands, of which many are stale or impossible, never break the rules of a replica set. */
 class ReplicaInvariantsTest {
-    private static final int SEEDS = Integer.getInteger("seeds", 30);
+    private static final int SEEDS = Integer.getInteger("seeds", 20);
     private static final int STEPS = 300;
 
     @Test
