@@ -77,7 +77,8 @@ class ControllerTest {
     }
 
     private void awaitFailover(ClusteredNode from, long millis) {
-        cluster.await("a new leader", millis, () -> !set(third, "q").leader().node().equals(from.id()));
+        cluster.await(
+                "a new leader", millis, () -> !set(third, "q").leader().node().equals(from.id()));
     }
 
     @Test
@@ -139,7 +140,8 @@ class ControllerTest {
         cluster.run(8_000);
         List<Long> epochs = List.of(set(third, "q").epoch(), set(third, "other").epoch());
         cluster.run(15_000);
-        assertThat(List.of(set(third, "q").epoch(), set(third, "other").epoch())).isEqualTo(epochs);
+        assertThat(List.of(set(third, "q").epoch(), set(third, "other").epoch()))
+                .isEqualTo(epochs);
         for (QueueRecord queue : catalog(third).vhost("/").queues()) {
             ReplicaSet set = queue.replicas();
             assertThat(set.inSync())
@@ -197,17 +199,20 @@ class ControllerTest {
         }
         cluster.add();
         cluster.add();
-        cluster.await("three replicas in sync", 30_000, () -> catalog(first).vhost("/").queues().stream()
-                .map(QueueRecord::replicas)
-                .allMatch(set -> set != null && set.inSync().size() == 3 && set.minimum() == 2));
+        cluster.await(
+                "three replicas in sync",
+                30_000,
+                () -> catalog(first).vhost("/").queues().stream()
+                        .map(QueueRecord::replicas)
+                        .allMatch(set -> set != null && set.inSync().size() == 3 && set.minimum() == 2));
     }
 
     @Test
     void aQueueGrowsOnlyOntoANodeWithSpareDiskSpaceForTwiceItsSize() throws IOException {
         found();
         declare(first, "q", "quorum");
-        SimulatedClient publisher = new SimulatedClient(
-                first.broker(), 1, first.broker().loops().get(0), (channel, method, content) -> {});
+        SimulatedClient publisher =
+                new SimulatedClient(first.broker(), 1, first.broker().loops().get(0), (channel, method, content) -> {});
         publisher.send(1, new Method.ChannelOpen());
         publisher.publish(1, "", "q", SimulatedClient.PERSISTENT, "x".repeat(10_000));
         long[] spareBytes = {20_000};

@@ -9,15 +9,11 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.metrics.ExchangeCounters;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.plugin.Router;
-import io.jumpmq.security.Permission;
-import io.jumpmq.security.TopicPermission;
-import io.jumpmq.security.User;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -119,21 +115,6 @@ public final class ExchangeRecord implements Destination {
     /** Whether permissions may ask for certain routing keys. */
     public boolean isTopic() {
         return type().equals("topic");
-    }
-
-    /**
-     * Lets a user do this with this routing key: on a topic exchange there may be patterns for keys.
-     *
-     * @throws AmqpException ACCESS_REFUSED when it is not permitted
-     */
-    public void requireTopic(User user, Permission.Operation operation, String key) {
-        TopicPermission topics = isTopic() ? user.topicPermission(vhost(), name()) : null;
-        if (topics != null && !topics.allows(operation, key)) {
-            throw new AmqpException(
-                    ReplyCode.ACCESS_REFUSED,
-                    operation.name().toLowerCase(Locale.ROOT) + " access to topic '" + key + "' in " + this
-                            + " refused for user '" + user.name() + "'");
-        }
     }
 
     public Router router() {
