@@ -29,6 +29,7 @@ final class PluginsCommand {
     /** The RabbitMQ plugins whose function is part of the broker. */
     private static final List<String> BUILT_IN = List.of(
             "rabbitmq_amqp1_0",
+            "rabbitmq_auth_backend_oauth2",
             "rabbitmq_consistent_hash_exchange",
             "rabbitmq_management",
             "rabbitmq_management_agent",

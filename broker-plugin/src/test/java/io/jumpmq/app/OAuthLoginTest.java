@@ -268,7 +268,8 @@ class OAuthLoginTest {
         start(INTERNAL_TOO);
         issuer.gate = new CompletableFuture<>();
         String token = issuer.token("scope", "mq.tag:management " + ALL);
-        connect("guest", "guest").close();
+        connect("guest", "guest").close(); // Loads the clients' classes before the request's timeout begins.
+        http("GET", "whoami", basic("guest:guest"));
         FutureTask<Connection> amqp = new FutureTask<>(() -> connect("", token));
         FutureTask<String> api = new FutureTask<>(() -> http("GET", "whoami", "Bearer " + token));
         new Thread(amqp).start();
