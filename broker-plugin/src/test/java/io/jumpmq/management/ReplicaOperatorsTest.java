@@ -339,7 +339,7 @@ class ReplicaOperatorsTest {
             assertThat(succeed("queues quorum_status three"))
                     .contains("n3\tnoproc\tpromotable", "UNDER-REPLICATED: 2 of 3");
             assertThat(succeed("ring show ring"))
-                    .contains("50.00 % of all keys go to destinations that are down", "are in sync for three");
+                    .contains("50.0% of all keys go to destinations that are down", "are in sync for three");
             assertThat(metric("jumpmq_ring_down_ratio", Map.of("exchange", "ring")))
                     .isEqualTo(0.5);
             assertThat(metric("jumpmq_replication_under_replicated_queues", Map.of()))
