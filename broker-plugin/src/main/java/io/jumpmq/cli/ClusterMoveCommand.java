@@ -66,7 +66,7 @@ final class ClusterMoveCommand implements Callable<Integer> {
         ManagementClient client = ClusterCommands.client(connect);
         String path = ManagementClient.path("queues", vhost, name);
         long begun = System.nanoTime();
-        client.put(path + "/home", Map.of("node", to));
+        client.put(path + "/home?await=all", Map.of("node", to));
         JsonNode document = client.get(path);
         while (!isNotAwaited && document.path("move").isObject()) {
             progress(left(document.path("move")));

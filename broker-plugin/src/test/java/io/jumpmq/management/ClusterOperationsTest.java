@@ -111,40 +111,31 @@ class ClusterOperationsTest {
         channels.get(node).waitForConfirmsOrDie(PATIENCE.toMillis());
     }
 
-    /** A dead letter without a route keeps the move from ending. */
+    /** A disk alarm on the target keeps the move from ending. */
     @Test
-    void aQueueThatMovesIsNotTakenForEmptyAndItsNodesDoNotLeave() throws Exception {
-        channels.get(0)
-                .queueDeclare(
-                        "stuck",
-                        true,
-                        false,
-                        false,
-                        Map.of(
-                                "x-queue-type",
-                                "quorum",
-                                "x-message-ttl",
-                                0,
-                                "x-overflow",
-                                "reject-publish",
-                                "x-dead-letter-strategy",
-                                "at-least-once",
-                                "x-dead-letter-exchange",
-                                "none"));
-        channels.get(0).exchangeDeclare("drained", "x-consistent-hash");
+    void aMoveShowsItsProgressKeepsItsSourceFromLeavingAndCanBeCancelled() throws Exception {
+        channels.get(0).queueDeclare("stuck", true, false, false, Map.of());
         publishConfirmed(0, "stuck");
-        assertThat(run(0, "cluster move stuck n2 --no-wait", "").code()).isZero();
+        assertThat(ctl(1, "set_disk_free_limit 1000TB").code()).isZero();
+        try {
+            await().until(() -> api(0).get("health/checks/alarms").status() == 503);
+            assertThat(run(0, "cluster move stuck n2 --no-wait", "").out()).contains("is moving to node n2");
+            assertThat(get(2, "queues/%2f/stuck").path("node").asText()).isEqualTo("n1");
+            assertThat(run(2, "cluster status", "").out())
+                    .contains("'stuck' in virtual host '/' is moving from n1 to n2: 1 messages left");
 
-        api(2).delete("queues/%2f/stuck?if-empty=true").expect(400);
-        assertThat(run(2, "ring drain drained stuck --timeout 0", "").err()).contains("is moving");
-        for (int node = 0; node < 2; node++) {
-            CommandLineRun leave = run(node, "cluster leave --yes", "");
+            api(2).delete("queues/%2f/stuck?if-empty=true").expect(400);
+            CommandLineRun leave = run(0, "cluster leave --yes", "");
             assertThat(leave.out()).contains("'stuck' in virtual host '/' is moving");
             assertThat(leave.err()).contains("would lose the messages");
-        }
 
-        channels.get(0).queueDelete("stuck");
-        channels.get(0).exchangeDelete("drained");
+            assertThat(run(2, "cluster move stuck n1", "").out()).contains("is on node n1");
+            assertThat(get(2, "cluster").path("moves")).isEmpty();
+        } finally {
+            ctl(1, "set_disk_free_limit 1MB");
+            await().until(() -> api(0).get("health/checks/alarms").status() == 200);
+        }
+        assertThat(channels.get(0).queueDelete("stuck").getMessageCount()).isOne();
     }
 
     /** Keys and hashes are fixed, so the p-value is, too. */

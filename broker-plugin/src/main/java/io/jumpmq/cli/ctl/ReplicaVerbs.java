@@ -18,6 +18,10 @@ import java.util.function.Supplier;
 /** The verbs of {@code jumpmq queues}. One that changes a leader returns when the hand-over is complete. */
 final class ReplicaVerbs {
     private static final String REPORT = "?report=true";
+
+    /** The leader's node must know of a change before its document can show how far that is. */
+    private static final String AWAIT = "?await=all";
+
     private static final String OK = "ok";
 
     /** One verb. Its usage is its name and a placeholder for each argument. */
@@ -112,7 +116,7 @@ final class ReplicaVerbs {
         String queue = arguments.get(0);
         String node = arguments.get(1);
         command.banner("Removing a replica of queue " + queue + " on node " + node + "...");
-        command.client().delete(path(command, queue, "replicas/delete"), Map.of("node", node));
+        command.client().delete(path(command, queue, "replicas/delete") + AWAIT, Map.of("node", node));
         awaitOne(command, queue, document -> !hasMember(document, node));
     }
 
@@ -126,7 +130,7 @@ final class ReplicaVerbs {
         String queue = arguments.get(0);
         String node = arguments.get(1);
         command.banner("Transferring leadership of quorum queue " + queue + " to node " + node + "...");
-        command.client().put(path(command, queue, "leader"), Map.of("node", node));
+        command.client().put(path(command, queue, "leader") + AWAIT, Map.of("node", node));
         awaitOne(command, queue, document -> document.path("leader").asText().equals(node));
     }
 

@@ -123,9 +123,12 @@ final class BulkReplicaResources {
             }
             answers.forEach((queue, answer) -> report.add(row(queue, result(answer))));
         }
+        if (call.asks("report") || !report.stream().allMatch(row -> OK.equals(row.get("result")))) {
+            call.awaitAll(); // So that the queues' documents, which their leaders supply, agree with the report.
+            return Answer.of(report);
+        }
         call.awaitAllIfAsked();
-        boolean isComplete = report.stream().allMatch(row -> OK.equals(row.get("result")));
-        return isComplete && !call.asks("report") ? plain : Answer.of(report);
+        return plain;
     }
 
     /** A failure that is not the queue's own, such as a lost quorum, ends the request. */
