@@ -146,6 +146,9 @@ final class CatchUp {
             cursor = damaged;
             leadership.healing().heal(List.of(damaged), healed -> {
                 cursor = healed.isEmpty() ? damaged + 1 : damaged;
+                if (healed.isEmpty()) {
+                    leadership.lost(damaged);
+                }
                 follower.lane().catchUp().add(this);
             });
             records.forEach(Runnable::run);

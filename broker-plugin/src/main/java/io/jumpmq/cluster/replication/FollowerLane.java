@@ -113,6 +113,10 @@ final class FollowerLane implements LaneHandler {
                 case BEGIN -> begin(new Session(id, in));
                 case END -> end(id);
                 case MARK -> flush(in.readLong());
+                case PING -> {
+                    Protocol.begin(out, Protocol.Response.PONG, 0);
+                    out.end();
+                }
                 default -> write(type, id, in);
             }
         }

@@ -117,6 +117,7 @@ final class FollowerSession {
             lane.remove(this);
             lane = shared.lane(node(), itsLoop);
             lane.add(this);
+            leadership.reviewSoon();
             return;
         }
         id = lane.begin(this, leadership.queueId(), leadership.epoch(), replica);
@@ -137,7 +138,7 @@ final class FollowerSession {
         leadership.healing().disconnected(this);
     }
 
-    /** The lane has opened, closed or changed its mind about disk space. */
+    /** The lane has opened, closed or fallen silent, or the follower's disk has filled or emptied. */
     void laneChanged() {
         leadership.review();
     }

@@ -30,12 +30,15 @@ final class Healing {
 
     private final Set<FollowerSession> lacking = new HashSet<>(0);
 
+    /** Those whose absence was logged. */
+    private final Set<FollowerSession> absent = new HashSet<>(0);
+
     Healing(ReplicaLoop shared, Leadership leadership) {
         this.shared = shared;
         this.leadership = leadership;
     }
 
-    /** @param then receives the messages that a follower had, once each in-sync follower has answered for the others */
+    /** @param then receives the messages that a follower had, once all followers have answered for the others */
     void heal(List<Long> positions, Receiver<List<Stored>> then) {
         tasks.add(new Task(new ArrayDeque<>(positions), new ArrayList<>(), then));
         advance();
@@ -85,7 +88,7 @@ final class Healing {
         advance();
     }
 
-    /** To be called when followers come, go or leave the in-sync set. */
+    /** To be called when followers come or go. */
     void advance() {
         for (Task task = tasks.peek(); task != null; task = tasks.peek()) {
             Long position = task.positions.peek();
@@ -105,9 +108,16 @@ final class Healing {
         boolean isOpen = false;
         for (FollowerSession follower : leadership.sessions()) {
             if (!lacking.contains(follower)) {
-                isOpen |= follower.isAwaited() || follower.isAccepted();
+                isOpen = true;
                 if (follower.isAccepted() && asked.add(follower)) {
                     follower.fetch(position);
+                } else if (!follower.isAccepted() && follower.lane().isDown() && absent.add(follower)) {
+                    LOG.warn(
+                            "Message {} of {} is damaged. Unless another replica has it, the queue waits until node {} returns or"
+                                    + " its replica is removed",
+                            position,
+                            leadership,
+                            shared.nameOf(follower.node()));
                 }
             }
         }
@@ -118,5 +128,6 @@ final class Healing {
         task.positions.remove();
         asked.clear();
         lacking.clear();
+        absent.clear();
     }
 }

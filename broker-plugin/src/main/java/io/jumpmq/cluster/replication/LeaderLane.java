@@ -46,6 +46,7 @@ final class LeaderLane implements LaneHandler {
     private final IntObjectMap<FollowerSession> sessions = new IntObjectHashMap<>();
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
     private final CatchUpQueue catchUp;
+    private final Reach reach;
     private @Nullable Connection connection;
     private boolean isConnecting;
     private boolean isOpen;
@@ -71,12 +72,14 @@ final class LeaderLane implements LaneHandler {
         this.shared = shared;
         this.node = node;
         this.there = there;
+        this.reach = new Reach(shared.loop, this);
         this.catchUp = new CatchUpQueue(shared, this);
     }
 
     void add(FollowerSession follower) {
         followers.add(follower);
-        if (isOpen()) {
+        reach.watch();
+        if (isOpen) {
             follower.begin();
         } else {
             connect();
@@ -94,8 +97,17 @@ final class LeaderLane implements LaneHandler {
         }
     }
 
-    boolean isOpen() {
-        return isOpen;
+    boolean isUsed() {
+        return !followers.isEmpty();
+    }
+
+    boolean isInReach() {
+        return reach.isInReach();
+    }
+
+    /** Has each queue review its followers. */
+    void changed() {
+        List.copyOf(followers).forEach(FollowerSession::laneChanged);
     }
 
     /** Whether the lane has closed or could not be opened, and has not opened since. */
@@ -157,6 +169,13 @@ final class LeaderLane implements LaneHandler {
     void send(Protocol.Request type, int session, long position, long value) {
         begin(type, session).writeLong(position).writeLong(value);
         endRecord(Long.BYTES * 3);
+    }
+
+    void ping() {
+        if (isOpen) {
+            begin(Protocol.Request.PING, 0);
+            endRecord(0);
+        }
     }
 
     /** Returns the record's size. */
@@ -233,11 +252,13 @@ final class LeaderLane implements LaneHandler {
     public void received(ByteBuf fragment) {
         Connection open = Objects.requireNonNull(connection);
         ByteBuf in = open.in.receive(fragment);
+        reach.heard();
         while (in.isReadable()) {
             Protocol.Response type = Protocol.readResponse(in);
             FollowerSession follower = sessions.get(in.readInt());
             switch (type) {
                 case HELLO -> onHello(in.readInt());
+                case PONG -> {}
                 case HAVE -> onFlushed(in.readLong());
                 case FULL -> onFull(in.readBoolean());
                 case INVENTORY -> {
@@ -267,9 +288,8 @@ final class LeaderLane implements LaneHandler {
         shared.loopCounts.put(node, itsLoops);
         isOpen = true;
         isDown = false;
-        List<FollowerSession> all = List.copyOf(followers);
-        all.forEach(FollowerSession::begin);
-        all.forEach(FollowerSession::laneChanged);
+        List.copyOf(followers).forEach(FollowerSession::begin);
+        changed();
     }
 
     private void onFlushed(long offset) {
@@ -288,7 +308,7 @@ final class LeaderLane implements LaneHandler {
 
     private void onFull(boolean full) {
         isFull = full;
-        List.copyOf(followers).forEach(FollowerSession::laneChanged);
+        changed();
         catchUp.advance();
     }
 
@@ -308,9 +328,8 @@ final class LeaderLane implements LaneHandler {
         pending.clear();
         marked = sent;
         if (!wasDown) {
-            List<FollowerSession> all = List.copyOf(followers);
-            all.forEach(FollowerSession::disconnected);
-            all.forEach(FollowerSession::laneChanged);
+            followers.forEach(FollowerSession::disconnected);
+            changed();
         }
         onFlushed(sent);
         if (!followers.isEmpty()) {

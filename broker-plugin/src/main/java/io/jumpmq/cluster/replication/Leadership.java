@@ -105,6 +105,14 @@ final class Leadership {
         }
     }
 
+    /** No replica can read a message. If its confirm is still due, the queue starts again, so that its origin hears otherwise. */
+    void lost(long position) {
+        if (set != null && position >= set.firstPosition() && position > safety().safePosition()) {
+            serving.stop();
+            reviewSoon();
+        }
+    }
+
     void reviewSoon() {
         if (!isReviewDue) {
             isReviewDue = true;

@@ -37,7 +37,9 @@ final class Protocol {
         /** Asks for the message at a position. */
         FETCH,
         /** Asks the follower to flush all earlier records: their size in all. */
-        MARK
+        MARK,
+        /** Asks for a sign of life. */
+        PING
     }
 
     /** From the follower. The ordinal is the type, so new ones go last. */
@@ -53,7 +55,8 @@ final class Protocol {
         /** Whether the follower is low on disk space. */
         FULL,
         /** A position, and its message if the follower can read one. */
-        FETCHED
+        FETCHED,
+        PONG
     }
 
     private static final List<Request> REQUESTS = List.of(Request.values());

@@ -27,6 +27,7 @@ final class Safety {
     private long lastMark;
     private long flushedHere;
     private long safe;
+    private long safePosition = -1;
     private long position = -1;
 
     /** Any thread may read. */
@@ -94,6 +95,7 @@ final class Safety {
         while (!unsafe.isEmpty() && unsafe.element().number <= flushed) {
             Mark mark = unsafe.remove();
             safe = mark.number;
+            safePosition = mark.position;
             shared.counters.commits.increment();
             shared.counters.commitNanos.add(shared.loop.nanoTime() - mark.nanos);
             leadership.log().safe(mark.position);
@@ -104,6 +106,10 @@ final class Safety {
     /** The number of the last mark that is safe. */
     long safe() {
         return safe;
+    }
+
+    long safePosition() {
+        return safePosition;
     }
 
     long flushedHere() {

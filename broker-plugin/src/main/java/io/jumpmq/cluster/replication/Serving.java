@@ -11,9 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the queue itself on a leader's log: starts it from the store, and stops it while the leader cannot serve. */
 final class Serving {
-    /** A leader that reaches too few replicas for this long stops serving, so that clients stop waiting for it. */
-    private static final long CUT_OFF_MILLIS = 1_500;
-
     /** Rule 9: a leader asks for a new epoch when this many positions are left, and stops when a sixteenth of them is. */
     private static final long RESERVE_POSITIONS = 1L << 35;
 
@@ -36,7 +33,6 @@ final class Serving {
 
     private boolean awaitsOrigins;
     private boolean haveOriginsResumed;
-    private long cutOffSinceMillis;
 
     Serving(ReplicaLoop shared, Leadership leadership, LocalReplica replica) {
         this.shared = shared;
@@ -98,23 +94,13 @@ final class Serving {
         }
     }
 
+    /** A leader that reaches too few replicas stops serving, since another one may lead by now. */
     private boolean isCutOff(ReplicaSet current) {
         int reached = 1;
         for (FollowerSession follower : leadership.sessions()) {
-            reached += follower.lane().isOpen() ? 1 : 0;
+            reached += follower.lane().isInReach() ? 1 : 0;
         }
-        long now = shared.loop.nowMillis();
-        if (reached >= current.minimum()) {
-            cutOffSinceMillis = 0;
-            return false;
-        } else if (cutOffSinceMillis == 0) {
-            cutOffSinceMillis = now;
-        }
-        boolean isOver = now - cutOffSinceMillis >= CUT_OFF_MILLIS;
-        if (!isOver) {
-            leadership.reviewSoon();
-        }
-        return isOver;
+        return reached < current.minimum();
     }
 
     /** Messages that are known to be damaged are healed first, so that the queue has them in their places. */

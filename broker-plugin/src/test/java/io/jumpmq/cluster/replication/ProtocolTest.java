@@ -13,9 +13,10 @@ class ProtocolTest {
     @Test
     void recordTypesKeepTheirNumbers() {
         assertThat(Stream.of(Protocol.Request.values()).map(Enum::name))
-                .startsWith("BEGIN", "END", "PUT", "REPLACE", "DELETE", "DELETE_RANGE", "STATE", "FETCH", "MARK");
+                .startsWith(
+                        "BEGIN", "END", "PUT", "REPLACE", "DELETE", "DELETE_RANGE", "STATE", "FETCH", "MARK", "PING");
         assertThat(Stream.of(Protocol.Response.values()).map(Enum::name))
-                .startsWith("HELLO", "INVENTORY", "ENDED", "HAVE", "FULL", "FETCHED");
+                .startsWith("HELLO", "INVENTORY", "ENDED", "HAVE", "FULL", "FETCHED", "PONG");
     }
 
     @Test
