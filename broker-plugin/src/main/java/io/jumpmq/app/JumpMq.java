@@ -168,6 +168,9 @@ public final class JumpMq implements AutoCloseable {
 
         @Nullable ClusterSettings cluster;
 
+        /** Null unless it is a router. */
+        @Nullable String routerRegion;
+
         @Nullable Path dataDirectory;
 
         @Nullable Path pluginsDirectory;
@@ -326,6 +329,13 @@ public final class JumpMq implements AutoCloseable {
         /** Makes the node one of a cluster. */
         Builder cluster(ClusterSettings newCluster) {
             cluster = newCluster;
+            return this;
+        }
+
+        /** Makes it a router of its {@linkplain #cluster cluster}, which has no data directory. */
+        Builder router(String region) {
+            routerRegion = region;
+            dataDirectory = null;
             return this;
         }
 

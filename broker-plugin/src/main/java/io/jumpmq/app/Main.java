@@ -32,6 +32,7 @@ public final class Main {
     static List<Object> commands(Console console) {
         return List.of(
                 new ServerCommand(),
+                RouterCommand.commandLine(console),
                 new ConfigCommand(console),
                 new PerfCommand(console),
                 new CtlCommand(console),

@@ -208,7 +208,7 @@ final class RunningBroker implements AutoCloseable {
         });
         Membership cluster;
         try {
-            cluster = cluster(settings, loops, store);
+            cluster = cluster(settings, loops, clock, store);
         } catch (IOException | RuntimeException | Error e) {
             abandon(loops, store);
             throw e;
@@ -257,10 +257,20 @@ final class RunningBroker implements AutoCloseable {
         }
     }
 
-    private static @Nullable Membership cluster(JumpMq.Builder settings, EventLoops loops, @Nullable DiskStore store)
+    private static @Nullable Membership cluster(
+            JumpMq.Builder settings, EventLoops loops, SteadyClock clock, @Nullable DiskStore store)
             throws IOException {
         if (settings.cluster == null) {
             return null;
+        } else if (settings.routerRegion != null) {
+            return new RouterMembership(
+                    settings.cluster,
+                    settings.nodeName,
+                    settings.routerRegion,
+                    loops,
+                    clock,
+                    formats(settings),
+                    settings.givenUp);
         } else if (store == null || settings.dataDirectory == null) {
             throw new IllegalArgumentException("a cluster node needs a data directory for its Raft state");
         }

@@ -25,6 +25,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -133,17 +135,27 @@ final class ServerCommand implements Callable<Integer> {
     private @Nullable String join;
 
     @Override
-    @SuppressWarnings("SystemOut") // The banner is for whoever started it.
     public Integer call() {
+        return serve(this::settings, host, UnaryOperator.identity());
+    }
+
+    /**
+     * Runs a broker until it is told to stop, and returns the exit code.
+     *
+     * @param host the address of all listeners; null: each has its own
+     * @param role makes it a router, or leaves it a server
+     */
+    @SuppressWarnings("SystemOut") // The banner is for whoever started it.
+    static int serve(Supplier<Settings> sources, @Nullable String host, UnaryOperator<JumpMq.Builder> role) {
         long started = System.nanoTime();
         Thread.setDefaultUncaughtExceptionHandler(ServerCommand::onDeath);
         ServerProcess process = new ServerProcess();
         JumpMq broker = null;
         try {
-            Settings settings = settings();
+            Settings settings = sources.get();
             RecentLog recent = new LogSettings(settings).apply();
             ContainerLimit.warnIfMissed();
-            broker = builder(settings)
+            broker = role.apply(builder(settings, host))
                     .recentLog(recent::lines)
                     .giveUpUpon(process.stopped())
                     .onDefect(defect -> process.end(defect instanceof ExcludedException ? REFUSED : DEFECT))
@@ -249,7 +261,7 @@ final class ServerCommand implements Callable<Integer> {
         return settings.build();
     }
 
-    private static void option(
+    static void option(
             Settings.Builder settings, String name, io.jumpmq.config.Option<?> option, @Nullable String value) {
         if (value != null) {
             settings.set(name, option.key(), value);
@@ -271,7 +283,7 @@ final class ServerCommand implements Callable<Integer> {
         return builder;
     }
 
-    private JumpMq.Builder builder(Settings settings) {
+    private static JumpMq.Builder builder(Settings settings, @Nullable String host) {
         JumpMq.Builder builder = newBroker(settings)
                 .settings(settings)
                 .loopbackUsers(loopbackUsers(settings))

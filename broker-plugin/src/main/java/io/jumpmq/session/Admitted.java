@@ -71,7 +71,8 @@ public abstract class Admitted implements Stage {
                 context().broker().counters().drops(),
                 vhost(),
                 context().loop(),
-                ackBarrier);
+                ackBarrier,
+                context().broker().routers().forwarder(context().loop()));
     }
 
     /** Counts a delivery with automatic acknowledgement that could not be written to the client. */

@@ -51,11 +51,6 @@ public final class Publisher {
         this(catalog, drops, vhost, loop, () -> null, null);
     }
 
-    /** One whose messages are followed, on a node. */
-    public Publisher(Catalog catalog, DropCounters drops, VirtualHost vhost, Loop loop, Watcher watcher) {
-        this(catalog, drops, vhost, loop, watcher, null);
-    }
-
     /**
      * One whose messages are followed.
      *

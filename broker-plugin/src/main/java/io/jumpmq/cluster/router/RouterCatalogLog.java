@@ -7,7 +7,6 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
-import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.value.AmqpException;
 import io.netty.buffer.ByteBuf;
@@ -36,7 +35,6 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     private record Waiting(Consumer<ConnectionLease> send, Runnable giveUp) {}
 
     private final Loop loop;
-    private final Incarnation self;
     private final LongSupplier clock;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private final CompletableFuture<@Nullable Void> firstConnection = new CompletableFuture<>();
@@ -50,10 +48,9 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     private @Nullable ConnectionLease lease;
 
     /** @param clock the time of the loops, for any thread */
-    RouterCatalogLog(Loop loop, Incarnation self, LongSupplier clock) {
+    RouterCatalogLog(Loop loop, LongSupplier clock) {
         this.clock = clock;
         this.loop = loop;
-        this.self = self;
     }
 
     @Override
@@ -88,11 +85,9 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     @Override
     public void lost() {
         lease = null;
+        // Not by the catalog: a node that stops deletes their queues before it closes its links.
+        owners.forEach(owner -> Objects.requireNonNull(connections).close(owner, EXCLUSIVE_QUEUES_LOST));
         owners.clear();
-        machine()
-                .catalog()
-                .ownersOn(self.node())
-                .forEach(owner -> Objects.requireNonNull(connections).close(owner, EXCLUSIVE_QUEUES_LOST));
     }
 
     @Override

@@ -83,7 +83,7 @@ public final class RouterHost implements Routers, AutoCloseable {
         ByteBuf out = Unpooled.buffer();
         if (request[0] == UplinkCodec.REPORTS) {
             Wire.writeList(out, reports(), Report::write);
-        } else if (broker.catalog().cluster().allKnow(ClusterRecord.CATALOG_VERSION)) {
+        } else if (broker.catalog().cluster().allKnow(ClusterRecord.REPLICATION)) {
             Wire.writeList(Wire.writeUuid(out, clusterId), cluster.members(), UplinkCodec::writeNode);
         } else {
             return CompletableFuture.failedFuture(

@@ -113,7 +113,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         this.loop = wiring.loop();
         this.links = links;
         this.rpc = new Rpc(links, loop);
-        this.log = new RouterCatalogLog(loop, incarnation, clock);
+        this.log = new RouterCatalogLog(loop, clock);
         this.cluster = new RouterCluster(wiring.self(), incarnation, this, log, links, rpc);
         this.fences = loops.stream()
                 .map(each -> new RingFence(
