@@ -14,7 +14,8 @@ import java.util.Map;
  * that its sender has lost, so a cut in either direction is seen from both ends. Every node keeps this state, so that a new controller
  * need not wait for a timeout of its own.
  *
- * <p>Silence counts only while this node runs: its own pause says nothing about the others.
+ * <p>Silence counts only while this node runs: its own pause says nothing about the others. After a stall it also gives them more
+ * time. All nodes apply the same log, so they are probably busy too, and a needless failover of many queues would stall them again.
  */
 final class FailureDetector {
     private static final long SILENCE_MILLIS = 2_000;
@@ -22,10 +23,12 @@ final class FailureDetector {
     /** A longer gap between two calls is a stall of this process, and counts as no more than this. */
     private static final long MAX_STEP_MILLIS = 500;
 
+    private static final long MAX_EXTENSION_MILLIS = 8_000;
+
     private static final class Peer {
         final Incarnation incarnation;
         boolean wasHeard;
-        boolean isDisconnected;
+        boolean isLost;
         long silentMillis;
         Heartbeat last = Heartbeat.NONE;
 
@@ -36,15 +39,14 @@ final class FailureDetector {
         boolean hasLost(Incarnation other) {
             return last.lost().contains(other);
         }
-
-        boolean isLost() {
-            return isDisconnected || silentMillis >= SILENCE_MILLIS;
-        }
     }
 
     private final Incarnation self;
     private final Map<NodeId, Peer> peers = new LinkedHashMap<>();
     private long advancedMillis;
+
+    /** Added to the timeout: twice the last stall, less half the time since. */
+    private long extensionMillis;
 
     FailureDetector(Incarnation self) {
         this.self = self;
@@ -62,10 +64,13 @@ final class FailureDetector {
      * @param expectsAll false while the cluster has no leader: a node that was never heard may be waiting for one to record its start
      */
     void advance(long nowMillis, boolean expectsAll) {
-        long step = Math.min(nowMillis - advancedMillis, MAX_STEP_MILLIS);
+        long gap = advancedMillis == 0 ? 0 : nowMillis - advancedMillis;
+        long step = Math.min(gap, MAX_STEP_MILLIS);
+        extensionMillis = Math.max(extensionMillis - step / 2, Math.min(2 * (gap - step), MAX_EXTENSION_MILLIS));
         advancedMillis = nowMillis;
         for (Peer peer : peers.values()) {
             peer.silentMillis += peer.wasHeard || expectsAll ? step : 0;
+            peer.isLost |= peer.silentMillis >= SILENCE_MILLIS + extensionMillis;
         }
     }
 
@@ -73,7 +78,7 @@ final class FailureDetector {
         Peer peer = peers.get(from.node());
         if (peer != null && peer.incarnation.equals(from)) {
             peer.wasHeard = true;
-            peer.isDisconnected = false;
+            peer.isLost = false;
             peer.silentMillis = 0;
             peer.last = heartbeat;
         }
@@ -83,14 +88,14 @@ final class FailureDetector {
     void disconnected(NodeId node) {
         Peer peer = peers.get(node);
         if (peer != null) {
-            peer.isDisconnected = peer.wasHeard;
+            peer.isLost |= peer.wasHeard;
         }
     }
 
     /** The nodes that this one no longer hears. */
     List<Incarnation> lost() {
         return peers.values().stream()
-                .filter(Peer::isLost)
+                .filter(peer -> peer.isLost)
                 .map(peer -> peer.incarnation)
                 .toList();
     }
@@ -113,7 +118,7 @@ final class FailureDetector {
         List<NodeAvailability.Cut> cuts = new ArrayList<>();
         for (Peer peer : peers.values()) {
             NodeId node = peer.incarnation.node();
-            if (peer.isLost() || peer.hasLost(self) || (!peer.wasHeard && !agreed.isUp(node))) {
+            if (peer.isLost || peer.hasLost(self) || (!peer.wasHeard && !agreed.isUp(node))) {
                 down.add(node);
                 continue;
             }

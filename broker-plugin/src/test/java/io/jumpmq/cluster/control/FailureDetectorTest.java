@@ -1,0 +1,88 @@
+package io.jumpmq.cluster.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class FailureDetectorTest {
+    private static final Incarnation SELF = new Incarnation(NodeId.of(0, 1), 1);
+    private static final Incarnation B = new Incarnation(NodeId.of(0, 2), 1);
+    private static final Incarnation C = new Incarnation(NodeId.of(0, 3), 1);
+    private static final NodeAvailability ALL_UP = new NodeAvailability(1, List.of(), List.of(), List.of());
+
+    private final FailureDetector detector = new FailureDetector(SELF);
+    private long nowMillis = 1_000_000;
+
+    @BeforeEach
+    void hearAll() {
+        detector.watch(List.of(B, C));
+        detector.advance(nowMillis, true);
+        hear(B);
+        hear(C);
+    }
+
+    private void hear(Incarnation from, Incarnation... lost) {
+        detector.heard(from, new Heartbeat(List.of(lost), 0));
+    }
+
+    /** Time passes in which only C is heard. */
+    private void run(long millis, boolean hasLeader) {
+        for (long passed = 0; passed < millis; passed += 250) {
+            nowMillis += 250;
+            detector.advance(nowMillis, hasLeader);
+            hear(C);
+        }
+    }
+
+    @Test
+    void aNodeIsLostAfterTwoSecondsOfSilenceAndBackWithItsNextHeartbeat() {
+        run(1_750, true);
+        assertThat(detector.lost()).isEmpty();
+        run(250, true);
+        assertThat(detector.correct(ALL_UP).down()).containsExactly(B.node());
+        hear(B);
+        assertThat(detector.correct(ALL_UP)).isEqualTo(ALL_UP);
+    }
+
+    @Test
+    void aStallOfThisNodeExtendsTheTimeoutForAWhile() {
+        nowMillis += 3_000;
+        run(4_000, true);
+        assertThat(detector.lost()).isEmpty();
+        run(10_000, true);
+        hear(B);
+        run(2_000, true);
+        assertThat(detector.lost()).containsExactly(B);
+    }
+
+    @Test
+    void aLostConnectionNeedsNoTimeoutUnlessTheNodeIsNew() {
+        detector.disconnected(B.node());
+        assertThat(detector.lost()).containsExactly(B);
+        detector.watch(List.of(B.next(0), C));
+        detector.disconnected(B.node());
+        assertThat(detector.lost()).isEmpty();
+    }
+
+    @Test
+    void aNodeThatWasNeverHeardKeepsItsAgreedStateWhileTheClusterHasNoLeader() {
+        detector.watch(List.of(B.next(0), C));
+        run(10_000, false);
+        NodeAvailability down = new NodeAvailability(1, List.of(B.node()), List.of(), List.of());
+        assertThat(detector.correct(ALL_UP)).isEqualTo(ALL_UP);
+        assertThat(detector.correct(down)).isEqualTo(down);
+    }
+
+    @Test
+    void heartbeatsRevealCutsInTheOtherDirectionAndBetweenOthers() {
+        hear(B, C);
+        assertThat(detector.correct(ALL_UP).cuts()).containsExactly(NodeAvailability.Cut.between(B.node(), C.node()));
+        hear(B, SELF);
+        assertThat(detector.correct(ALL_UP).down()).containsExactly(B.node());
+    }
+}
