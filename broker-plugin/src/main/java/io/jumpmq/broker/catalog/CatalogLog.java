@@ -46,13 +46,14 @@ public interface CatalogLog {
 
         /** What it comes to if it adds more than any log keeps at once; else null. The same on every node. */
         public Outcome.@Nullable TooLarge tooLarge() {
+            if (isShrinking()) {
+                return null;
+            }
             long bytes = 0;
             for (Change change : changes) {
                 bytes += Integer.BYTES + ChangeCodec.encode(change).length;
             }
-            return bytes <= MAX_DECISION_BYTES || isShrinking()
-                    ? null
-                    : new Outcome.TooLarge(bytes, MAX_DECISION_BYTES);
+            return bytes <= MAX_DECISION_BYTES ? null : new Outcome.TooLarge(bytes, MAX_DECISION_BYTES);
         }
     }
 

@@ -105,6 +105,9 @@ public final class ChangeCodec {
      * @throws AmqpException PRECONDITION_FAILED if it cannot
      */
     static void require(Change change) {
+        if (change instanceof Change.ReplicasChanged) {
+            return; // It is small, and names a queue that has passed this check. A failover makes thousands.
+        }
         int bytes = encode(change).length;
         if (bytes > Change.MAX_BYTES) {
             throw new AmqpException(
