@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Replica;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LogListener;
@@ -23,13 +24,16 @@ import java.util.Set;
 
 /** Runs one queue of a single node under one leader after another, all on the same log. It stands in for replication. */
 public class SuccessiveLeaders implements QueuePlacement, LogListener {
-    private static final Set<String> READING = Set.of("load", "loads", "read", "whenSafe", "isThrottled", "congestion");
+    private static final Set<String> READING = Set.of("load", "loads", "whenSafe", "isThrottled", "congestion");
 
     /** The other nodes that a new leader waits for. */
     public final Set<NodeId> connected = new HashSet<>();
 
     /** The calls that have changed the log, by their names. */
     public final List<String> writes = new ArrayList<>();
+
+    /** The positions that a read reports as unreadable. */
+    public final Set<Long> damaged = new HashSet<>();
 
     private final String name;
     private final MessageStore store;
@@ -130,12 +134,29 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
                     if (method.getName().equals("whenSafe")) {
                         log.whenSafe(() -> becomesSafe((Runnable) arguments[0]));
                         return null;
+                    } else if (method.getName().equals("read")) {
+                        arguments[3] = damaging(arguments[3]);
                     } else if (!READING.contains(method.getName())) {
                         writes.add(method.getName());
                     }
                     return method.invoke(log, arguments);
                 });
         leader = registry.lead(queue, queue.id(), observed);
+    }
+
+    @SuppressWarnings("unchecked")
+    private Receiver<Loaded> damaging(Object receiver) {
+        return loaded -> ((Receiver<Loaded>) receiver)
+                .receive(new Loaded(
+                        loaded.ticket(),
+                        loaded.messages().stream()
+                                .filter(one -> !damaged.contains(one.position()))
+                                .toList(),
+                        loaded.messages().stream()
+                                .filter(one -> damaged.contains(one.position()))
+                                .map(one -> new Unreadable(one.position(), 0, false))
+                                .toList(),
+                        false));
     }
 
     /** Sets whether nothing becomes safe, as while a follower stalls. On the queue's loop. */

@@ -61,6 +61,11 @@ final class PendingResumption {
             }
         };
         Runnable finish = () -> {
+            if (unreadable.stream().anyMatch(position -> position >= resumption.resendFrom())) {
+                history
+                        .refuseLast(); // A number that is missing may be the unreadable message, so it must not count
+                                       // as consumed.
+            }
             isRead = true;
             then.run();
         };

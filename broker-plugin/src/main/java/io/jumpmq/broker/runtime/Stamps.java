@@ -56,7 +56,7 @@ final class Stamps {
             return new Stamp(origin.id(), number, refused);
         }
 
-        /** The queue has refused the last publish. */
+        /** The last publish, or one before it, may not have been taken. */
         void refuseLast() {
             refused = highest;
         }

@@ -55,6 +55,20 @@ class ResentPublishesTest {
     }
 
     @Test
+    void aPublishWhoseMessageIsUnreadableIsNotConfirmed() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        test.here.resendFrom = test.leader().nextPosition();
+        test.here.publish(1, 2, 3);
+        test.leaders.damaged.add(test.here.resendFrom + 1);
+        test.failOver();
+        test.here.resume();
+
+        test.here.resend(1, 2, 3);
+
+        assertThat(test.here.outcomes.values()).containsExactly(ACCEPTED, REFUSED, ACCEPTED);
+    }
+
+    @Test
     void theSameLeaderRemembersPublishesThatHaveLeft() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.here.resendFrom = test.leader().nextPosition();
