@@ -209,7 +209,8 @@ class OAuthLoginTest {
         try (Connection connection = connect("", issuer.token("scope", ALL))) {
             Channel publisher = connection.createChannel();
             Channel consumer = connection.createChannel();
-            consumer.basicConsume(consumer.queueDeclare().getQueue(), new DefaultConsumer(consumer));
+            consumer.queueDeclare("kept", true, false, false, null);
+            consumer.basicConsume("kept", new DefaultConsumer(consumer));
             publish(publisher, "amq.direct", "key");
 
             updateSecret(connection, issuer.token("scope", "mq.configure:*/*"));
