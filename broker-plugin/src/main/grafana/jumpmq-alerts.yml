@@ -132,3 +132,20 @@ groups:
         annotations:
           summary: "Loop {{ $labels.loop }} of {{ $labels.instance }} takes a whole processor"
           description: "Its queues and connections cannot go faster. Spread the load over more queues and connections, or give the node more processors."
+      - alert: JumpMqRouterIsCutOff
+        expr: jumpmq_router_cut_off == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Router {{ $labels.instance }} reaches no node with quorum, and blocks its publishers"
+          description: "The router's log has the last failure. It recovers by itself once it reaches the cluster port of such a node."
+      - alert: JumpMqRoutersAreDown
+        # A router that is cut off sees all others as down, so its view does not count.
+        expr: max by (job) (jumpmq_routers{state="down"} unless on (job, instance) jumpmq_router_cut_off == 1) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} routers do not answer"
+          description: "'jumpmq router list' names them. The cluster forgets a router ten minutes after it went down."

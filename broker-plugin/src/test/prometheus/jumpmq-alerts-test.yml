@@ -70,3 +70,21 @@ tests:
       - expr: *firing
         eval_time: 7m
         exp_samples: [{labels: '{alertname="JumpMqRecordsHealed"}', value: 1}]
+  - name: a router that is cut off is reported, and its view of the others is not
+    interval: 1m
+    input_series:
+      - series: jumpmq_router_cut_off{job="mq", instance="r1"}
+        values: 1x10
+      - series: jumpmq_routers{job="mq", instance="r1", state="down"}
+        values: 4x10
+      - series: jumpmq_routers{job="mq", instance="n1", state="down"}
+        values: 0x4 1x5
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="JumpMqRouterIsCutOff"}', value: 1}]
+      - expr: *firing
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="JumpMqRouterIsCutOff"}', value: 1}
+          - {labels: '{alertname="JumpMqRoutersAreDown"}', value: 1}

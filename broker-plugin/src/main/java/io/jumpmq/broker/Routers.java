@@ -27,9 +27,9 @@ public interface Routers {
         return CompletableFuture.completedFuture(List.of());
     }
 
-    /** Null without gossip. */
+    /** Null if the catalog's loop is too busy to answer. */
     default @Nullable Figures figures() {
-        return null;
+        return new Figures(Map.of(), 0, Map.of());
     }
 
     /** A running router, for the direct replies to its clients; null if there is none with this id. */

@@ -391,6 +391,23 @@ class RouterTest {
     }
 
     @Test
+    void aRouterBehindWhatTheNodesKeepLoadsASnapshot() throws Exception {
+        Channel direct = channel(node);
+        direct.exchangeDeclare("replaced", "fanout", true);
+        channel(router).exchangeDeclare("replaced", "fanout", true);
+        freezeCatalog();
+        direct.exchangeDelete("replaced");
+        for (int i = 0; i < 24; i++) {
+            direct.exchangeDeclare("filler" + i, "fanout", true, false, Map.of("note", "x".repeat(100_000)));
+        }
+        thaw.complete(null);
+
+        await().until(() -> api(router, "GET", "exchanges/%2F/filler23", "").statusCode() == 200);
+        assertThat(api(router, "GET", "exchanges/%2F/replaced", "").statusCode())
+                .isEqualTo(404);
+    }
+
+    @Test
     @Order(Order.DEFAULT + 1) // Last, since the node stays down.
     void losingTheUplinkClosesOnlyTheOwnersOfExclusiveQueues() throws Exception {
         Channel owner = channel(router);

@@ -117,6 +117,9 @@ final class GossipEndpoint implements GossipOutput {
                 loop.nowMillis())) {
             skipTo(entry.index());
         }
+        if (isNode) { // Without the batching delay: the client that made the change may use a router next.
+            gossip.broadcast(loop.nowMillis());
+        }
         setTimer();
     }
 

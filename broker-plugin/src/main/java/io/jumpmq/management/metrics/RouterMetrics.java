@@ -6,7 +6,7 @@ import io.jumpmq.broker.cluster.RouterState;
 import java.util.Locale;
 import java.util.Map;
 
-/** Metrics of routers and gossip, as this node or router sees them. A single node has none. */
+/** Metrics of routers and gossip, as this node or router sees them.  */
 final class RouterMetrics {
     private static final String DROPPED = "dropped_";
 
@@ -27,6 +27,10 @@ final class RouterMetrics {
 
     void addTo(MetricFamilies families) {
         Routers routers = broker.routers();
+        families.gauge(
+                "router_cut_off",
+                "1 while this router cannot reach a node with quorum; 0 on a node",
+                routers.whyCutOff().isEmpty() ? 0 : 1);
         Routers.Figures figures = routers.figures();
         if (figures == null) {
             return;
@@ -39,10 +43,6 @@ final class RouterMetrics {
                     "state",
                     health.name().toLowerCase(Locale.ROOT));
         }
-        families.gauge(
-                "router_cut_off",
-                "1 while this router cannot reach a node with quorum; 0 on a node",
-                routers.whyCutOff().isEmpty() ? 0 : 1);
         families.gauge(
                 "gossip_backlog", "Member states and catalog changes that wait to be gossiped", figures.backlog());
         figures.counters().forEach((name, value) -> {
