@@ -39,7 +39,7 @@ final class QueueLocator {
             GroupSize.requireValid(queue, catalog.cluster());
         }
         boolean avoidsNode = isQuorum
-                && catalog.cluster().availability().isDrained(queue.home().node());
+                && !catalog.cluster().availability().isEligible(queue.home().node());
         boolean isBalanced = avoidsNode || isBalanced(queue, EffectivePolicy.of(policies, queue), command.isSpread());
         Change.QueueDeclared atHome =
                 queue.owner() == null && isBalanced ? queue.at(leastOccupied(queue.home())) : queue;

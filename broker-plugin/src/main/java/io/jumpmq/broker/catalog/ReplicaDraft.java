@@ -79,7 +79,7 @@ final class ReplicaDraft {
             case REMOVE_IN_SYNC -> removeFromSync(node);
             case HAND_OVER -> {
                 boolean isWelcome = node.equals(successor) || (isQuorum && availability.isEligible(node));
-                if (inSync.contains(node) && !leads(node) && isWelcome) {
+                if (inSync.contains(node) && !leads(node) && isWelcome && reachesMinimum(node)) {
                     lead(node);
                     seen = request.seen();
                 }
@@ -106,18 +106,23 @@ final class ReplicaDraft {
 
     // What happens to nodes.
 
+    /** Other nodes are down or cut off than before. */
+    void failOver() {
+        replaceLostLeader();
+        availability.down().forEach(this::removeFromSync);
+    }
+
     /**
      * Replaces a quorum queue's leader if it is down, or if it is cut off from the minimum and another replica is not. The new leader
      * meets neither condition, so the same cuts never cause a second failover.
      */
-    void failOver() {
+    private void replaceLostLeader() {
         NodeId old = leader.node();
         if (isQuorum && !reachesMinimum(old)) {
             best(node -> availability.isUp(old) ? reachesMinimum(node) : availability.isUp(node))
                     .ifPresent(this::lead);
             removeFromSync(old);
         }
-        availability.down().forEach(this::removeFromSync);
     }
 
     private boolean reachesMinimum(NodeId node) {
@@ -220,6 +225,7 @@ final class ReplicaDraft {
         if (!inSync.contains(leader.node())) {
             best(node -> true).ifPresent(this::lead);
         }
+        replaceLostLeader(); // A lost leader's last request may commit after the report of its loss.
         continueHandOver();
         int wanted = isQuorum ? majority(staying()) : 1;
         minimum = Math.min(wanted, Math.max(minimum, inSync.size()));
@@ -229,7 +235,7 @@ final class ReplicaDraft {
 
     private void continueHandOver() {
         NodeId next = successor;
-        if (next != null && (leads(next) || (!isMove && !(inSync.contains(next) && availability.isEligible(next))))) {
+        if (next != null && (leads(next) || (!isMove && !canTakeOver(next)))) {
             successor = null;
             isMove = false;
         }
@@ -238,9 +244,12 @@ final class ReplicaDraft {
             drop(left);
         }
         if (successor == null && isQuorum && (leader.node().equals(leaving) || availability.isDrained(leader.node()))) {
-            successor = best(node -> availability.isEligible(node) && !node.equals(leaving))
-                    .orElse(null);
+            successor = best(node -> canTakeOver(node) && !node.equals(leaving)).orElse(null);
         }
+    }
+
+    private boolean canTakeOver(NodeId node) {
+        return inSync.contains(node) && availability.isEligible(node) && reachesMinimum(node);
     }
 
     private ReplicaSet build(long version) {

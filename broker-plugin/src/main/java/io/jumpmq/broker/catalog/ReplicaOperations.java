@@ -54,7 +54,9 @@ final class ReplicaOperations {
         }
         requireSettled(queue, set);
         requireEligible(node);
-        if (!set.inSync().contains(node)) {
+        if (!availability().connects(set.leader().node(), node)) {
+            throw refused("the leader of " + queue + " cannot reach " + name(node) + ": choose another node");
+        } else if (!set.inSync().contains(node)) {
             throw refused(
                     "the replica of " + queue + " on " + name(node) + " is not in sync: wait until it has caught up");
         }

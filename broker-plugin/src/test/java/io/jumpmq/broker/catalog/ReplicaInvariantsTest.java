@@ -138,6 +138,10 @@ class ReplicaInvariantsTest {
                 assertThat(set.leader())
                         .isEqualTo(catalog.incarnation(set.leader().node()));
             }
+            NodeAvailability availability = catalog.cluster().availability();
+            if (queue.settings().quorum() && !availability.isUp(set.leader().node())) {
+                assertThat(set.inSync()).as("a leader that is down is replaced").noneMatch(availability::isUp);
+            }
             if (!queue.settings().quorum()) {
                 assertThat(set.replicas()).hasSize(set.isMove() ? 2 : 1);
                 assertThat(set.hasLeader()).isTrue();
@@ -169,7 +173,7 @@ class ReplicaInvariantsTest {
             }
             assertThat(allowed).as("only the leader adds to the in-sync set").containsAll(now.inSync());
             if (now.hasLeader()) {
-                assertThat(old.inSync()).contains(now.leader().node());
+                assertThat(allowed).contains(now.leader().node());
             }
             if (now.minimum() > old.minimum()) {
                 assertThat(now.inSync().size()).isGreaterThanOrEqualTo(now.minimum());
