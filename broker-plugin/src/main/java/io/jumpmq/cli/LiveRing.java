@@ -117,7 +117,8 @@ final class LiveRing {
         if (told.path("state").asText().equals("down")) {
             throw new RefusedException("cannot count the messages of queue '" + queue + "': its node "
                     + told.path("node").asText() + " is down; retry when it is running");
-        } else if (told.path("move").isObject()) {
+        } else if (told.path("move").isObject() && !told.path("move").has("bytes_left")) {
+            // An earlier release splits a moving queue between two nodes, so its count is not exact.
             throw new RefusedException(
                     "queue '" + queue + "' is moving; retry when 'jumpmq cluster status' no longer lists it");
         }

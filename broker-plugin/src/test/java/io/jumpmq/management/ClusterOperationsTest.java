@@ -115,6 +115,7 @@ class ClusterOperationsTest {
     @Test
     void aMoveShowsItsProgressKeepsItsSourceFromLeavingAndCanBeCancelled() throws Exception {
         channels.get(0).queueDeclare("stuck", true, false, false, Map.of());
+        channels.get(0).exchangeDeclare("drained", "x-consistent-hash");
         publishConfirmed(0, "stuck");
         assertThat(ctl(1, "set_disk_free_limit 1000TB").code()).isZero();
         try {
@@ -125,6 +126,7 @@ class ClusterOperationsTest {
                     .contains("'stuck' in virtual host '/' is moving from n1 to n2: 1 messages left");
 
             api(2).delete("queues/%2f/stuck?if-empty=true").expect(400);
+            assertThat(run(2, "ring drain drained stuck --timeout 0", "").code()).isOne();
             CommandLineRun leave = run(0, "cluster leave --yes", "");
             assertThat(leave.out()).contains("'stuck' in virtual host '/' is moving");
             assertThat(leave.err()).contains("would lose the messages");
@@ -136,6 +138,7 @@ class ClusterOperationsTest {
             await().until(() -> api(0).get("health/checks/alarms").status() == 200);
         }
         assertThat(channels.get(0).queueDelete("stuck").getMessageCount()).isOne();
+        channels.get(0).exchangeDelete("drained");
     }
 
     /** Keys and hashes are fixed, so the p-value is, too. */
