@@ -126,7 +126,8 @@ class ClusterOperationsTest {
                     .contains("'stuck' in virtual host '/' is moving from n1 to n2: 1 messages left");
 
             api(2).delete("queues/%2f/stuck?if-empty=true").expect(400);
-            assertThat(run(2, "ring drain drained stuck --timeout 0", "").code()).isOne();
+            assertThat(run(2, "ring drain drained stuck --timeout 0", "").code())
+                    .isOne();
             CommandLineRun leave = run(0, "cluster leave --yes", "");
             assertThat(leave.out()).contains("'stuck' in virtual host '/' is moving");
             assertThat(leave.err()).contains("would lose the messages");
