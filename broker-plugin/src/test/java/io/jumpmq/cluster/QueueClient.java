@@ -36,7 +36,9 @@ final class QueueClient implements SimulatedClient.Listener {
     private final SimulatedClient peer;
     private final Map<Long, Delivery> held = new TreeMap<>();
     private boolean confirms;
+    private boolean isPurging;
     private boolean isOpen = true;
+    private int publishes;
     private int awaitedAnswers;
 
     QueueClient(ReplicatedCluster cluster, ClusteredNode node, Loop loop, QueueHistory queue) {
@@ -62,6 +64,7 @@ final class QueueClient implements SimulatedClient.Listener {
             confirms = true;
             peer.send(CHANNEL, new Method.ConfirmSelect(false));
         }
+        publishes++;
         String name = account.publish(queue.name);
         queue.published(name, persistent);
         String body = name + END_OF_NAME + ".".repeat(paddingBytes);
@@ -80,6 +83,7 @@ final class QueueClient implements SimulatedClient.Listener {
     }
 
     void purge() {
+        isPurging = true;
         queue.purgeBegan();
         ask(new Method.QueuePurge(queue.name, false));
     }
@@ -101,6 +105,10 @@ final class QueueClient implements SimulatedClient.Listener {
         return awaitedAnswers == 0 && !account.awaitsConfirms();
     }
 
+    int unanswered() {
+        return publishes - confirmed.size() - nacked.size();
+    }
+
     /** False once the client has left, or the broker has closed its channel or cancelled its consumer. */
     boolean isOpen() {
         return isOpen;
@@ -108,7 +116,7 @@ final class QueueClient implements SimulatedClient.Listener {
 
     /** Whether the broker has stopped reading from it. */
     boolean isBlocked() {
-        return peer.isWaiting();
+        return peer.isBlocked();
     }
 
     List<Delivery> held() {
@@ -160,10 +168,10 @@ final class QueueClient implements SimulatedClient.Listener {
         peer.hangUp();
     }
 
-    /** Reads what the broker has sent. A transport also asks a blocked connection regularly whether it may go on. */
+    /** Reads what the broker has sent. */
     void listen() {
-        if (peer.isWaiting() && !node.isPaused()) {
-            peer.mustWait();
+        if (!node.isPaused()) {
+            peer.retryIfBlocked();
         }
         peer.listen();
     }
@@ -190,13 +198,16 @@ final class QueueClient implements SimulatedClient.Listener {
             delivered(delivery.deliveryTag(), delivery.redelivered(), content);
         } else if (method instanceof Method.QueuePurgeOk) {
             awaitedAnswers--;
+            isPurging = false;
             queue.purgeEnded();
         } else if (method instanceof Method.BasicGetEmpty
                 || method instanceof Method.BasicConsumeOk
                 || method instanceof Method.TxCommitOk) {
             awaitedAnswers--;
         } else if (method instanceof Method.ChannelClose || method instanceof Method.BasicCancel) {
-            cluster.refused(this, method.toString());
+            if (!isPurging) { // A purge that a lost leader may have done cannot be repeated.
+                cluster.refused(this, method.toString());
+            }
             close();
         }
     }

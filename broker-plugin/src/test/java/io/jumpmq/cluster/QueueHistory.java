@@ -78,7 +78,11 @@ final class QueueHistory {
         NodeId leader = set.leader().node();
         if (set.epoch() != before.epoch()) {
             require(set.epoch() > before.epoch(), "the epoch fell", before, set);
-            require(isForced || before.inSync().contains(leader), "the new leader was not in sync", before, set);
+            require(
+                    isForced || !set.hasLeader() || before.inSync().contains(leader),
+                    "the new leader was not in sync",
+                    before,
+                    set);
             if (!leader.equals(before.leader().node())) {
                 counts.add(!isQuorum ? "moves" : leader.equals(before.successor()) ? "hand-overs" : "failovers");
             }

@@ -233,7 +233,8 @@ final class ReplicaFaults {
 
     /** Has a node ask the cluster to forget the wiped nodes; an answer may be lost or negative. */
     void forgetWiped(ClusteredNode asked) {
-        for (NodeId gone : List.copyOf(wiped)) {
+        wiped.removeIf(gone -> asked.broker().broker().catalog().cluster().member(gone) == null);
+        for (NodeId gone : wiped) {
             cluster.trace(asked.name() + " forgets " + ReplicatedCluster.nameOf(gone));
             CompletableFuture<Void> answer = asked.cluster().forget(gone);
             asked.owes(answer);
@@ -258,8 +259,7 @@ final class ReplicaFaults {
             ClusteredNode first = cluster.nodes().get(0);
             cluster.await(first.name() + " has started", first::hasBegun);
             forgetWiped(first);
-            cluster.run(1_000);
-            wiped.removeIf(gone -> first.broker().broker().catalog().cluster().member(gone) == null);
+            cluster.run(wiped.isEmpty() ? 0 : 1_000);
         }
     }
 }

@@ -6,11 +6,13 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Replica;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.simulation.ConfirmLedger;
 import io.jumpmq.simulation.EventCounts;
 import io.jumpmq.simulation.PublishersOrder;
@@ -254,7 +256,10 @@ final class ReplicatedCluster {
         counts.add(delivery.redelivered() ? "redeliveries" : "first deliveries");
         for (QueueClient other : clients) {
             QueueClient.Delivery held = other.queue == client.queue ? other.holding(delivery.name()) : null;
-            if (held != null && held.wasConfirmed() && faults.wasCalmSince(client.queue, held.atMillis())) {
+            if (held != null
+                    && held.wasConfirmed()
+                    && delivery.name().startsWith(client.queue.name)
+                    && faults.wasCalmSince(client.queue, held.atMillis())) {
                 throw new AssertionError(client + " gets " + delivery + " while " + other + " holds " + held);
             }
         }
@@ -330,6 +335,9 @@ final class ReplicatedCluster {
             await(client + " has all answers", () -> client.isAnswered() || !client.isOpen());
         }
         clients.forEach(QueueClient::close);
+        for (QueueHistory queue : queues.keySet()) {
+            await(queue.name + " has taken back all deliveries", 10_000, () -> isUnused(queue));
+        }
         queues.forEach((queue, invariants) ->
                 await("the replicas of " + queue.name + " are equal", 10_000, invariants::areEqual));
         List<QueueHistory> sourcesFirst = new ArrayList<>(queues.keySet());
@@ -342,9 +350,21 @@ final class ReplicatedCluster {
         }
     }
 
+    private boolean isUnused(QueueHistory queue) {
+        Replica replica = queue.inSync().stream()
+                .filter(one -> one.node().equals(queue.leader()))
+                .findAny()
+                .orElseThrow();
+        QueueLeader running = leader(queue).broker().broker().queues().localQueue(replica.storeId());
+        return running != null
+                && running.figures().unacknowledged() == 0
+                && running.figures().consumers() == 0;
+    }
+
     /** Consumes until the replicas are empty and a last message has come through. */
     private void drain(QueueHistory queue) {
-        ClusteredNode node = nodes().get(random.nextInt(nodes().size()));
+        boolean isReachable = queue.isQuorum || faults.wasCalmSince(queue, nowMillis());
+        ClusteredNode node = isReachable ? nodes().get(random.nextInt(nodes().size())) : leader(queue);
         QueueClient consumer = connect(node, queue).consume(0);
         QueueClient publisher = connect(node, queue);
         Set<String> seen = new HashSet<>();

@@ -4,6 +4,7 @@ import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.simulation.ConfirmLedger;
 import io.jumpmq.simulation.EventCounts;
 import java.io.IOException;
@@ -120,6 +121,11 @@ abstract class ReplicationScenario {
     void expectNoAnswer(QueueClient client, long millis) {
         cluster.run(millis);
         assertThat(client.isAnswered()).as("%s has its answer", client).isFalse();
+    }
+
+    /** The messages that a node has flushed. */
+    List<Stored> stored(ClusteredNode node) {
+        return node.disks().flushed().of(queue.set().replicaOn(node.id()).storeId());
     }
 
     boolean isInSync(ClusteredNode node) {

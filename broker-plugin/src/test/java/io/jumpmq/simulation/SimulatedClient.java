@@ -135,6 +135,17 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
         return isWaiting() && machine.isSuspended() && machine.pauseMillis() == 0 && !machine.isSuspended();
     }
 
+    /** Asks a connection that is blocked whether it may go on, as its transport does regularly. */
+    public void retryIfBlocked() {
+        if (isBlocked()) {
+            node.execute(loop, () -> loop.run(machine::pauseMillis));
+        }
+    }
+
+    public boolean isBlocked() {
+        return !closed && machine.isSuspended();
+    }
+
     /** Whether the broker has not understood all that it was told. */
     public boolean isWaiting() {
         return unread.isReadable();

@@ -134,10 +134,10 @@ public final class SimulatedDisk implements Disk {
         return after;
     }
 
-    /** Only what was flushed: the least that a power loss leaves. */
+    /** Only what was flushed: the least that a power loss leaves. Files end where nothing was written, to be read faster. */
     synchronized SimulatedDisk flushed() {
         SimulatedDisk after = new SimulatedDisk();
-        files.forEach((name, content) -> after.files.put(name, new Content(content.durable.copy())));
+        files.forEach((name, content) -> after.files.put(name, new Content(content.durable.trimmed())));
         return after;
     }
 

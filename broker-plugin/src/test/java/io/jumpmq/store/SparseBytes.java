@@ -31,6 +31,13 @@ final class SparseBytes {
         return copy;
     }
 
+    /** A copy without the zeros at its end that were never written. */
+    SparseBytes trimmed() {
+        SparseBytes copy = copy();
+        copy.length = head.length;
+        return copy;
+    }
+
     /** All of it, to be changed in place. */
     byte[] array() {
         allocate(length);

@@ -1,0 +1,319 @@
+package io.jumpmq.cluster;
+
+import static io.jumpmq.cluster.ReplicatedCluster.TICK_MILLIS;
+import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.RefusedCommandException;
+import io.jumpmq.simulation.SimulatedNetwork;
+import io.jumpmq.simulation.Story;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One seed's story of replicated queues on three to five whole brokers. Clients of all nodes publish, consume and get, while the seed's
+ * selection of faults and changes of members happens. {@link ReplicatedCluster} checks the invariants throughout and after healing.
+ */
+final class ReplicationStory extends Story {
+    private static final int STEPS = 36;
+
+    /** Above these, publishers slow down: more messages would cost time and prove no more. */
+    private static final int BACKLOG = 25;
+
+    private static final int UNANSWERED = 8;
+
+    /** Each story uses a few of these, so that some stay calm and each fault also occurs alone. */
+    private enum Event {
+        CRASH,
+        PAUSE,
+        CUT,
+        ISOLATION,
+        BROKEN_LANES,
+        STALLED_DISK,
+        FULL_DISK,
+        DAMAGE,
+        WIPE,
+        HAND_OVER,
+        MEMBERS,
+        MOVE
+    }
+
+    private final ReplicatedCluster cluster;
+    private final List<Event> events = new ArrayList<>();
+    private final List<QueueClient> publishers = new ArrayList<>();
+    private final List<QueueClient> consumers = new ArrayList<>();
+    private final Map<QueueHistory, CompletableFuture<?>> removals = new HashMap<>();
+    private QueueHistory deadLetters;
+
+    /** Only one node loses data, which the other replicas must make up for. */
+    private ClusteredNode victim;
+
+    private boolean hasWiped;
+
+    ReplicationStory(long seed) {
+        super(seed);
+        cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
+    }
+
+    @Override
+    protected void run() throws IOException {
+        int share = 2 + random.nextInt(4);
+        for (Event event : Event.values()) {
+            if (random.nextInt(share) == 0) {
+                events.add(event);
+            }
+        }
+        events.add(random.nextBoolean() ? Event.CRASH : Event.HAND_OVER);
+        cluster.start(random.nextInt(3) > 0 ? 3 : 4 + random.nextInt(2), node -> {});
+        cluster.brokers.network().faults(new SimulatedNetwork.Faults(pick(List.of(0, 0, 5, 30)), 0, 0));
+        declareQueues();
+        victim = pick(cluster.nodes());
+        for (int i = 0; i < STEPS; i++) {
+            step();
+            passTime();
+        }
+        cluster.healAndCheck();
+    }
+
+    @Override
+    protected String describe() {
+        return events + " " + cluster.describe();
+    }
+
+    private <T> T pick(List<T> all) {
+        return all.get(random.nextInt(all.size()));
+    }
+
+    private boolean oneIn(int times) {
+        return random.nextInt(times) == 0;
+    }
+
+    // The queues.
+
+    private void declareQueues() {
+        for (int i = random.nextInt(2); i >= 0; i--) {
+            declare("quorum" + i, quorumArguments());
+        }
+        if (events.contains(Event.MOVE)) {
+            declare("classic", Map.of());
+        }
+    }
+
+    private QueueHistory declare(String name, Map<String, Object> arguments) {
+        cluster.trace("declare " + name + " " + arguments);
+        return cluster.declare(pick(cluster.nodes()), name, arguments);
+    }
+
+    private Map<String, Object> quorumArguments() {
+        Map<String, Object> arguments = new HashMap<>(Map.of("x-queue-type", "quorum", "x-delivery-limit", 1_000));
+        if (oneIn(4)) {
+            arguments.put("x-max-length", 5 + random.nextInt(40));
+            arguments.put("x-overflow", "reject-publish");
+        }
+        if (oneIn(4)) {
+            arguments.put("x-single-active-consumer", true);
+        }
+        if (oneIn(5)) {
+            arguments.put("x-quorum-initial-group-size", 5);
+        }
+        if (oneIn(3)) {
+            if (deadLetters == null) {
+                deadLetters = declare("dead", Map.of("x-queue-type", "quorum", "x-delivery-limit", 1_000));
+            }
+            arguments.put("x-dead-letter-exchange", "");
+            arguments.put("x-dead-letter-routing-key", deadLetters.name);
+            arguments.put("x-dead-letter-strategy", "at-least-once");
+            arguments.put("x-overflow", "reject-publish");
+            arguments.put(oneIn(3) ? "x-message-ttl" : "x-delivery-limit", oneIn(2) ? 1 : 700);
+        }
+        return arguments;
+    }
+
+    // Time and clients.
+
+    /** Mostly a moment; sometimes until the catalog changes a replica set, where the next fault does most harm. */
+    private void passTime() {
+        boolean untilChange = oneIn(5);
+        long versions = cluster.versions();
+        long end = cluster.nowMillis() + (untilChange || oneIn(10) ? random.nextInt(2_500) : random.nextInt(80));
+        while (cluster.nowMillis() < end && !(untilChange && cluster.versions() != versions)) {
+            work(end - cluster.nowMillis() > 100 ? 30 : 3);
+            cluster.tick(oneIn(4) ? 1 : TICK_MILLIS);
+        }
+        if (oneIn(2)) {
+            work(2);
+            cluster.brokers.runPartly(random.nextInt(60));
+        }
+        if (oneIn(3)) {
+            cluster.checkDisks();
+        }
+    }
+
+    /** Each client acts once in so many calls. Disks take a moment now and then. */
+    private void work(int times) {
+        publishers.removeIf(client -> !client.isOpen());
+        consumers.removeIf(client -> !client.isOpen());
+        for (QueueClient publisher : publishers) {
+            boolean slows = publisher.queue.owed.size() > BACKLOG || publisher.unanswered() > UNANSWERED;
+            for (int i = oneIn(slows ? 10 * times : times) ? 1 + random.nextInt(3) : 0; i > 0; i--) {
+                publisher.publish(oneIn(50) ? random.nextInt(20_000) : 0, !oneIn(4));
+            }
+        }
+        for (QueueClient consumer : consumers) {
+            if (oneIn(times)) {
+                consumer.held().forEach(delivery -> settle(consumer, delivery));
+            }
+        }
+        ClusteredNode node = pick(cluster.nodes());
+        if (node.isUp() && oneIn(3) && !node.broker().isDiskStalled()) {
+            node.broker().stallDisk(random.nextInt(60));
+        }
+    }
+
+    private void settle(QueueClient consumer, QueueClient.Delivery delivery) {
+        switch (random.nextInt(12)) {
+            case 0, 1, 2 -> {}
+            case 3, 4 -> consumer.requeue(delivery);
+            case 5 -> consumer.reject(delivery);
+            default -> consumer.ack(delivery);
+        }
+    }
+
+    private void connect(ClusteredNode node, QueueHistory queue) {
+        if (!node.hasBegun() || queue == deadLetters) {
+            return;
+        }
+        if (publishers.size() < 4 && (publishers.size() <= consumers.size() || oneIn(2))) {
+            publishers.add(traced("publishes", cluster.connect(node, queue)));
+        } else if (consumers.size() > 3) {
+            traced("leaves", consumers.remove(random.nextInt(consumers.size()))).close();
+        } else if (oneIn(4)) {
+            consumers.add(traced("gets", cluster.connect(node, queue)));
+            consumers.get(consumers.size() - 1).get();
+        } else if (oneIn(12)) {
+            traced("purges", cluster.connect(node, queue)).purge();
+        } else {
+            consumers.add(traced("consumes", cluster.connect(node, queue)).consume(1 + random.nextInt(8)));
+        }
+    }
+
+    private QueueClient traced(String action, QueueClient client) {
+        cluster.trace(client + " " + action);
+        return client;
+    }
+
+    // Faults.
+
+    private void step() throws IOException {
+        QueueHistory queue = pick(cluster.queues());
+        ClusteredNode leader = cluster.leader(queue);
+        ClusteredNode node = leader != null && oneIn(2) ? leader : pick(cluster.nodes());
+        if (publishers.size() + consumers.size() < 4 || oneIn(6)) {
+            connect(pick(cluster.nodes()), queue);
+        } else if (oneIn(2)) {
+            recover();
+        } else {
+            happen(pick(events), queue, node, pick(cluster.nodes()));
+        }
+    }
+
+    private void recover() throws IOException {
+        for (ClusteredNode node : cluster.nodes()) {
+            if (!node.isUp() && !oneIn(3)) {
+                if (node == victim && oneIn(2)) {
+                    cluster.faults.repair(node);
+                }
+                node.loops(1 + random.nextInt(3));
+                cluster.faults.start(node);
+            } else if (node.isPaused() && !oneIn(3)) {
+                cluster.faults.resume(node);
+            } else if (node.isUp() && !oneIn(3)) {
+                cluster.faults.healDisk(node);
+            }
+        }
+        if (!oneIn(3)) {
+            cluster.faults.healNetwork();
+        }
+        ClusteredNode asked = pick(cluster.nodes());
+        if (asked.hasBegun()) {
+            cluster.faults.forgetWiped(asked);
+        }
+    }
+
+    private void happen(Event event, QueueHistory queue, ClusteredNode node, ClusteredNode other) throws IOException {
+        if (!node.isUp()) {
+            return;
+        }
+        ReplicaFaults faults = cluster.faults;
+        switch (event) {
+            case CRASH -> crash(node);
+            case PAUSE -> faults.pause(node);
+            case CUT -> {
+                boolean outward = oneIn(2);
+                faults.cut(outward ? node : other, outward ? other : node);
+            }
+            case ISOLATION -> faults.isolate(node);
+            case BROKEN_LANES -> faults.breakLanes(node, other);
+            case STALLED_DISK -> faults.stallDisk(node);
+            case FULL_DISK -> {
+                faults.fillDisk(node);
+                publishers.forEach(publisher -> publisher.publish(20_000, true));
+            }
+            case DAMAGE -> damage(queue);
+            case WIPE -> wipe();
+            case HAND_OVER -> ask(node, new Command.TransferLead(VHOST, queue.name, other.id()));
+            case MEMBERS -> changeMembers(queue, node, other);
+            case MOVE -> ask(node, new Command.MoveQueue(VHOST, queue.name, other.id()));
+        }
+    }
+
+    private void crash(ClusteredNode node) {
+        for (ClusteredNode one : oneIn(10) ? cluster.nodes() : List.of(node)) {
+            if (one.isUp()) {
+                cluster.faults.crash(one);
+            }
+        }
+    }
+
+    private void damage(QueueHistory queue) {
+        List<String> flushed = hasWiped ? List.of() : List.copyOf(cluster.flushed(queue, victim));
+        if (queue.isQuorum && queue != deadLetters && !flushed.isEmpty()) {
+            String message = pick(flushed);
+            if (cluster.ledger.confirmed().contains(message)) {
+                cluster.faults.damage(victim, message);
+            }
+        }
+    }
+
+    private void wipe() throws IOException {
+        if (!hasWiped && oneIn(2)) {
+            hasWiped = true;
+            cluster.faults.wipe(victim);
+            cluster.trace("add " + cluster.add(node -> {}).name());
+        }
+    }
+
+    /** Leaves each queue at least two replicas, also if a removal whose outcome is unknown still takes effect. */
+    private void changeMembers(QueueHistory queue, ClusteredNode asked, ClusteredNode member) {
+        CompletableFuture<?> last = removals.getOrDefault(queue, CompletableFuture.completedFuture(null));
+        boolean isDecided = last.handle((unused, failure) -> failure == null || isRefusal(failure))
+                .getNow(false);
+        if (!queue.hasReplicaOn(member.id())) {
+            ask(asked, new Command.AddReplica(VHOST, queue.name, member.id()));
+        } else if (isDecided && queue.replicas().size() > 2 && queue.set().leaving() == null) {
+            removals.put(queue, cluster.ask(asked, new Command.RemoveReplica(VHOST, queue.name, member.id())));
+        }
+    }
+
+    private static boolean isRefusal(Throwable failure) {
+        return failure instanceof RefusedCommandException || failure.getCause() instanceof RefusedCommandException;
+    }
+
+    private void ask(ClusteredNode node, Command command) {
+        var unused = cluster.ask(node, command);
+    }
+}

@@ -1,0 +1,59 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.simulation.Seeds;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs {@link ReplicationStory} for many seeds. */
+class ReplicationStoryTest {
+    private static final List<String> COMMON = List.of(
+            "confirms",
+            "acknowledgements",
+            "redeliveries",
+            "safe deletions",
+            "crashes",
+            "failovers",
+            "hand-overs",
+            "returns to sync");
+    private static final List<String> RARE = List.of(
+            "safe delivery counts",
+            "dead letters",
+            "nacks",
+            "moves",
+            "new replicas",
+            "pauses",
+            "cuts",
+            "broken lanes",
+            "stalled disks",
+            "full disks",
+            "damaged records",
+            "repairs",
+            "wiped disks");
+
+    @Test
+    void invariantsHold() {
+        run(Seeds.from(1, 6));
+    }
+
+    @Test
+    @Tag("slow")
+    void invariantsHoldForMoreSeeds() {
+        run(Seeds.from(7, 200));
+    }
+
+    @Test
+    @Tag("long")
+    void invariantsHoldInTheLongRun() {
+        run(Seeds.from(100_000, 10_000));
+    }
+
+    private static void run(Seeds seeds) {
+        seeds.run(ReplicationStory::new, counts -> {
+            COMMON.forEach(event -> assertThat(counts.of(event)).as(event).isGreaterThan(seeds.count() / 3));
+            RARE.forEach(event -> assertThat(counts.of(event)).as(event).isGreaterThanOrEqualTo(seeds.count() / 100));
+        });
+    }
+}
