@@ -100,7 +100,7 @@ final class Leadership {
         congestion = all.inSync.congestion();
         all.safety.advance();
         all.healing.advance();
-        if (all.safety.oldestUnsafe() != null) {
+        if (all.safety.isAwaited()) {
             reviewSoon();
         }
     }

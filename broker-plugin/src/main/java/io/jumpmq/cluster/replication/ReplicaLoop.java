@@ -24,6 +24,7 @@ final class ReplicaLoop {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
     private static final long LOG_MILLIS = 10_000;
     private static final long REVIEW_MILLIS = 100;
+    private static final int REVIEWS_PER_MILLI = 5;
     private static final long SWEEP_MILLIS = 600_000;
 
     /** The most requests in one catalog command. */
@@ -54,6 +55,7 @@ final class ReplicaLoop {
     private List<Safety> written = new ArrayList<>();
     private List<Proposal> proposals = new ArrayList<>();
     private List<Runnable> reviews = new ArrayList<>();
+    private long reviewDelayMillis = REVIEW_MILLIS;
     private boolean isSweeping;
 
     ReplicaLoop(
@@ -137,10 +139,10 @@ final class ReplicaLoop {
         }
     }
 
-    /** Runs an action within {@value #REVIEW_MILLIS} ms. All queues share the timer. */
+    /** Runs an action soon. All queues share the timer, which slows down if they are many, so that it cannot crowd out their work. */
     void reviewSoon(Runnable review) {
         if (reviews.isEmpty()) {
-            loop.schedule(this::review, REVIEW_MILLIS);
+            loop.schedule(this::review, reviewDelayMillis);
         }
         reviews.add(review);
     }
@@ -148,7 +150,9 @@ final class ReplicaLoop {
     private void review() {
         List<Runnable> due = reviews;
         reviews = new ArrayList<>();
+        reviewDelayMillis = REVIEW_MILLIS + due.size() / REVIEWS_PER_MILLI;
         due.forEach(Runnable::run);
+        reviewDelayMillis = reviews.isEmpty() ? REVIEW_MILLIS : reviewDelayMillis;
     }
 
     /** A slow node falls out of sync for thousands of queues at once, so only the first is logged. */

@@ -25,6 +25,7 @@ final class Safety {
     private List<Runnable> waiting = List.of();
     private boolean isMarkDue;
     private long lastMark;
+    private long lastAwaited;
     private long flushedHere;
     private long safe;
     private long safePosition = -1;
@@ -48,6 +49,7 @@ final class Safety {
     /** The queue waits for its messages up to this position. */
     void appendedUpTo(long last) {
         position = Math.max(position, last);
+        lastAwaited = lastMark + 1;
         requestMark();
     }
 
@@ -56,6 +58,7 @@ final class Safety {
             waiting = new ArrayList<>();
         }
         waiting.add(action);
+        lastAwaited = lastMark + 1;
         requestMark();
     }
 
@@ -75,7 +78,9 @@ final class Safety {
         for (FollowerSession follower : leadership.sessions()) {
             follower.mark(mark);
         }
-        leadership.reviewSoon();
+        if (isAwaited()) {
+            leadership.reviewSoon();
+        }
         return mark;
     }
 
@@ -101,6 +106,11 @@ final class Safety {
             leadership.log().safe(mark.position);
             mark.waiting.forEach(Runnable::run);
         }
+    }
+
+    /** Whether the queue waits for something to become safe. */
+    boolean isAwaited() {
+        return lastAwaited > safe;
     }
 
     /** The number of the last mark that is safe. */
