@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.LeaderPort;
  * <pre>
  * DIRECT -> ENROLLING -> OPEN -> DRAINING -> ENDED
  *           RESUMING  -> OPEN
+ * DIRECT -> DRAINING  the queue has already moved
  * any    -> ENDED     the lane broke, the leader failed, or the wait timed out
  * </pre>
  */

@@ -119,14 +119,14 @@ final class FailoverConsumer {
         if (isLeaving) {
             return;
         } else if (bound == null || bound.leader != leader) {
-            bound = new Binding(leader, needsCredit);
-            bound.number = leader.port.subscribe(owner.loop, terms(needsCredit), bound);
+            bound = new Binding(leader);
+            bound.number = leader.port.subscribe(owner.loop, terms(usesCredit), bound);
             binding = bound;
         } else if (bound.isStarted) {
             return;
         }
         bound.isStarted = true;
-        if (bound.neededCredit != needsCredit || usesCredit != needsCredit) {
+        if (usesCredit != needsCredit) {
             leader.port.requireCredit(owner.loop, bound.number, needsCredit);
         }
         if (credit > 0) {
@@ -141,10 +141,10 @@ final class FailoverConsumer {
      */
     Resumption.Consumer resume(Attachment leader, boolean isSuspendedThere) {
         Binding last = binding;
-        Binding next = new Binding(leader, usesCredit || isLeaving);
+        Binding next = new Binding(leader);
         next.replaces = last == null || !isSuspendedThere ? 0 : last.number == 0 ? last.replaces : last.number;
         binding = next;
-        return new Resumption.Consumer(terms(next.neededCredit), next, servedEpoch, subscribedMillis, next.replaces);
+        return new Resumption.Consumer(terms(usesCredit || isLeaving), next, servedEpoch, subscribedMillis, next.replaces);
     }
 
     void resumed(long numberThere) {
@@ -178,8 +178,7 @@ final class FailoverConsumer {
     private final class Binding implements Subscriber {
         final Attachment leader;
 
-        /** As the subscription said. */
-        final boolean neededCredit;
+        
 
         long number;
         long replaces;
@@ -188,9 +187,9 @@ final class FailoverConsumer {
         /** Delivered by this leader, and not returned to it as written. */
         int windowBytes;
 
-        Binding(Attachment leader, boolean neededCredit) {
+        Binding(Attachment leader) {
             this.leader = leader;
-            this.neededCredit = neededCredit;
+            
         }
 
         @Override
@@ -199,6 +198,12 @@ final class FailoverConsumer {
                 return;
             } else if (outcome == ConsumeOutcome.QUEUE_UNREACHABLE && leader.phase != Phase.DIRECT) {
                 owner.resigned(leader);
+                return;
+            }
+            if (isAccepted) { // It has subscribed again after a move by a node of an earlier version.
+                if (outcome != ConsumeOutcome.ACCEPTED && owner.consumers.remove(FailoverConsumer.this)) {
+                    fail(outcome == ConsumeOutcome.QUEUE_DELETED);
+                }
                 return;
             }
             isAccepted = outcome == ConsumeOutcome.ACCEPTED;

@@ -118,8 +118,11 @@ final class OriginQueue {
         boolean isSameLeader = before.leadsTo(next.site());
         if (next.replicas() == null) {
             if (!isSameLeader) { // A node of an earlier version has moved the queue.
-                giveUp();
-                attachment = new Attachment(next, Phase.DIRECT);
+                if (current == null) {
+                    resume();
+                } else {
+                    drainBriefly(current);
+                }
             }
         } else if (!isSameLeader) {
             changeLeader();
@@ -183,6 +186,13 @@ final class OriginQueue {
     // Attaching.
 
     private void resume() {
+        if (route.replicas() == null) {
+            settlements.fail(); // The previous home has requeued the deliveries.
+            Attachment direct = new Attachment(route, Phase.DIRECT);
+            attachment = direct;
+            sendWaiting(direct);
+            return;
+        }
         pause().isRetryScheduled = false;
         Attachment next = new Attachment(route, Phase.RESUMING);
         attachment = next;
@@ -241,6 +251,10 @@ final class OriginQueue {
             return;
         }
         leader.phase = Phase.OPEN;
+        sendWaiting(leader);
+    }
+
+    private void sendWaiting(Attachment leader) {
         pause = null;
         expectsLeader = false;
         queue.noteUp();
@@ -374,8 +388,7 @@ final class OriginQueue {
         if (leader.hasConsumers()) {
             giveBack(leader.port, consumers.numbersAt(leader), settlements.atLeader());
         }
-        if (leader.phase != Phase.DIRECT) {
-            leader.port.detach(loop);
+        if (route.replicas() != null) { leader.port.detach(loop);
         }
         leader.phase = Phase.ENDED;
         attachment = null;

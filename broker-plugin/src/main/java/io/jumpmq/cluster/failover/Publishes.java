@@ -57,11 +57,7 @@ final class Publishes {
     void add(Message message, @Nullable Publication publication) {
         Attachment leader = owner.attachment();
         if (leader != null && leader.phase == Phase.DIRECT) {
-            if (publication == null) {
-                leader.port.publish(owner.loop, message);
-            } else {
-                leader.port.publish(owner.loop, publication);
-            }
+            passThrough(leader, message, publication);
             return;
         }
         owner.dropIfStale();
@@ -72,6 +68,14 @@ final class Publishes {
             send(leader, number, publish);
         } else {
             owner.requireLeader();
+        }
+    }
+
+    private void passThrough(Attachment leader, Message message, @Nullable Publication publication) {
+        if (publication == null) {
+            leader.port.publish(owner.loop, message);
+        } else {
+            leader.port.publish(owner.loop, publication);
         }
     }
 
@@ -87,6 +91,12 @@ final class Publishes {
     }
 
     void sendWaiting(Attachment leader) {
+        if (leader.phase == Phase.DIRECT) {
+            kept.takeUpTo(kept.nextTag() - 1, (number, publish) -> {
+                count(-publish.message.footprint());
+                passThrough(leader, publish.message, publish.publication);
+            });
+        }
         kept.forEach((number, publish) -> {
             if (publish.position != Resumption.NO_RESENDS) {
                 owner.queue.origins().countResent();
