@@ -97,6 +97,10 @@ public final class ThreeBrokers {
         at(node).pause(true);
     }
 
+    public void thaw(int node) {
+        at(node).pause(false);
+    }
+
     public void crash(int node) {
         at(node).crash();
     }

@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Publishes to a quorum queue that loses its leader, or the lane to it. */
 class PublishFailoverTest extends FailoverScenario {
@@ -63,28 +65,27 @@ class PublishFailoverTest extends FailoverScenario {
         assertThat(publisher.all(Method.BasicNack.class).size() + drain(Q).size()).isEqualTo(5);
     }
 
-    @Test
-    void publishersWaitBehindAWindowThatCountsAsMemory() throws IOException {
+    @ParameterizedTest
+    @CsvSource({"100000000, 42", "1000000, 10"})
+    void publishersWaitAtTheWindowOrTheMemoryLimit(long limitBytes, int fitting) throws IOException {
         cluster.declareQuorum(Q, Map.of());
         MemoryBudget memory = cluster.node(STABLE).broker().memory();
-        RecordingClient publisher = connect().confirming();
-        cluster.crash(LEADER);
-        cluster.crash(THIRD);
-        List<String> body = List.of("x".repeat(100_000));
+        memory.limit(limitBytes);
+RecordingClient publisher = connect().confirming(); cluster.crash(LEADER); cluster.crash(THIRD); List<String> body = List.of("x".repeat(100_000));
         int sent = 0;
         for (; sent < 100 && !publisher.peer.mustWait(); sent++) {
             publisher.publish(Q, body);
             cluster.run(10);
         }
-        assertThat(sent).isBetween(40, 45);
-        assertThat(memory.heldBytes()).isGreaterThan(4_000_000);
+        assertThat(sent).isBetween(fitting, fitting + 2);
+        assertThat(memory.heldBytes()).isGreaterThan(fitting * 100_000L);
 
         cluster.start(LEADER);
         cluster.start(THIRD);
         publisher.awaitConfirms();
         assertThat(publisher.peer.mustWait()).isFalse();
         assertThat(drain(Q)).hasSize(sent);
-        assertThat(memory.heldBytes()).isLessThan(1_000_000);
+        assertThat(memory.heldBytes()).isLessThan(500_000);
     }
 
     @Test

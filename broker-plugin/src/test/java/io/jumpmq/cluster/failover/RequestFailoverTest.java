@@ -119,10 +119,10 @@ class RequestFailoverTest extends FailoverScenario {
     void aCommitFailsIfAnotherConsumerHasItsMessage() {
         acknowledgeInATransaction();
         RecordingClient other = connect(THIRD).consume(Q, 3, false);
+        cluster.freeze(STABLE);
         cluster.breakLanes(STABLE, LEADER);
-        cluster.cut(STABLE, LEADER);
         other.awaitDeliveries(3);
-        cluster.breakLanes(STABLE, LEADER);
+        cluster.thaw(STABLE);
         client.send(new Method.TxCommit());
         assertThat(client.await(Method.ChannelClose.class).replyText()).contains("partial tx completion");
     }

@@ -126,7 +126,8 @@ class LinkFailoverTest {
         modified.setMessageAnnotations(Map.of(Symbol.valueOf("x-reason"), "busy"));
         session.settle(0, 0, modified);
         run(3_000);
-        Message again = session.received().get(1);
+        assertThat(bodies()).as("%s", frames).hasSize(2);
+Message again = session.received().get(1);
         assertThat(again.getMessageAnnotations().getValue()).containsEntry(Symbol.valueOf("x-reason"), "busy");
         assertThat(again.getDeliveryCount()).isOne();
     }
@@ -142,7 +143,7 @@ class LinkFailoverTest {
         publish(2, 5);
         session.settle(0, 1, Accepted.getInstance());
         run(3_000);
-        assertThat(bodies()).containsExactly(0, 1, 2);
+        assertThat(bodies()).as("%s", frames).containsExactly(0, 1, 2);
         assertThat(session.queue().ready()).isEqualTo(2);
         assertThat(session.queue().unacknowledged()).isOne();
     }
