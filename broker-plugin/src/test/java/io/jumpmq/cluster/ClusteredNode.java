@@ -13,6 +13,7 @@ import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.SimulatedLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.session.amqp10.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
@@ -208,7 +209,7 @@ final class ClusteredNode {
             node = new SimulatedNode(
                     simulation, storage, new SimulatedNode.Shape(loops, MEMORY_BYTES, MEMORY_BYTES, eventLoops -> {
                         queues.add(new ClusterQueues(
-                                opened.incarnation(), eventLoops, List.of(BasicFormat.INSTANCE), its));
+                                opened.incarnation(), eventLoops, List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE), its));
                         return queues.get(0);
                     }));
             queues.get(0).serve(node.broker(), name());

@@ -56,7 +56,7 @@ public final class ThreeBrokers {
         Map<String, Object> all = new HashMap<>(arguments);
         all.put("x-queue-type", "quorum");
         declare(LEADER, name, false, all);
-        await("three replicas", () -> queue(STABLE, name).replicas().inSync().size() == 3);
+        await("three replicas", () -> queue(STABLE, name).replicas().inSync().size() == 3 && isLedBy(name, LEADER));
         run(200);
     }
 
