@@ -9,6 +9,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.session.amqp10.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.catalog.CatalogRecovery;
@@ -147,7 +148,7 @@ public final class SimulatedDisks {
     public List<Stored> messages(long queue) throws IOException {
         SimulatedDisk copy = messages.kill();
         MessageSegments log = MessageSegments.open(copy, MessageSegmentsTest.supply(copy), SimulatedStore.SEGMENT);
-        return new SlotReader(List.of(BasicFormat.INSTANCE))
+        return new SlotReader(List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE))
                 .read(log.find(queue, 0, Priorities.ALL, Integer.MAX_VALUE, Integer.MAX_VALUE))
                 .messages();
     }

@@ -7,6 +7,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.session.amqp10.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
@@ -109,7 +110,7 @@ public final class SimulatedStore implements NodeStorage {
                 () -> {},
                 new StoreDisks(catalogDisk, messageDisk, consensusDisk),
                 new StoreSettings(4 << 20, flushEvery, 0, 1 << 20, StoreSettings.OnDamage.QUARANTINE),
-                List.of(BasicFormat.INSTANCE),
+                List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE),
                 new DiskStore.Environment(
                         SEGMENT, (what, failure) -> tasks(what), simulation.nowMillis(), () -> nanos += TICK_NANOS),
                 this::failed);

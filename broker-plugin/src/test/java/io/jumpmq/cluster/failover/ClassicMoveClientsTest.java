@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Clients of a classic queue that moves. */
 class ClassicMoveClientsTest extends FailoverScenario {
@@ -88,6 +90,41 @@ class ClassicMoveClientsTest extends FailoverScenario {
         publisher.publish(Q, numbers(0, 20));
         move(THIRD);
         assertThat(consumer.deliveries).hasSize(published + 5);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"drop-head, 0", "drop-head, 5", "reject-publish, 5"})
+    void aFullQueueDropsNothingAndItsConsumerKeepsWhatItHolds(String overflow, int held) {
+        cluster.declare(LEADER, Q, false, Map.of("x-max-length", 10, "x-overflow", overflow));
+        RecordingClient publisher = connect().confirming();
+        RecordingClient consumer = connect(LEADER);
+        if (held > 0) {
+            consumer.consume(Q, held, false);
+            publisher.publish(Q, numbers(0, held)).awaitConfirms();
+            consumer.awaitDeliveries(held);
+        }
+        publisher.publish(Q, numbers(held, held + 10)).awaitConfirms();
+        move(THIRD);
+        consumer.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
+        consumer.ackAll();
+        consumer.call(new Method.ChannelClose(200, "", 0, 0), Method.ChannelCloseOk.class);
+        assertThat(consumer.bodies()).isEqualTo(numbers(0, held));
+        assertThat(drain(Q)).isEqualTo(numbers(held, held + 10));
+    }
+
+    @Test
+    void aQueueThatFillsUpWhileItMovesDropsNothing() {
+        cluster.declare(LEADER, Q, false, Map.of("x-max-length", 60));
+        fill(30);
+        RecordingClient publisher = connect().confirming();
+        cluster.beginMove(Q, THIRD);
+        for (int i = 30; i < 60; i++) {
+            publisher.publish(Q, numbers(i, i + 1));
+            cluster.run(5);
+        }
+        cluster.await("the move", () -> cluster.isLedBy(Q, THIRD));
+        publisher.awaitConfirms();
+        assertThat(drain(Q)).isEqualTo(numbers(0, 60));
     }
 
     @Test
