@@ -209,7 +209,10 @@ final class ClusteredNode {
             node = new SimulatedNode(
                     simulation, storage, new SimulatedNode.Shape(loops, MEMORY_BYTES, MEMORY_BYTES, eventLoops -> {
                         queues.add(new ClusterQueues(
-                                opened.incarnation(), eventLoops, List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE), its));
+                                opened.incarnation(),
+                                eventLoops,
+                                List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE),
+                                its));
                         return queues.get(0);
                     }));
             queues.get(0).serve(node.broker(), name());

@@ -33,9 +33,11 @@ public final class ThreeBrokers {
 
     public ThreeBrokers() throws IOException {
         cluster.addThree();
-        await("replication", () -> cluster.nodes().stream()
-                .allMatch(node -> node.hasBegun()
-                        && node.broker().broker().catalog().cluster().version() >= ClusterRecord.REPLICATION));
+        await(
+                "replication",
+                () -> cluster.nodes().stream()
+                        .allMatch(node -> node.hasBegun()
+                                && node.broker().broker().catalog().cluster().version() >= ClusterRecord.REPLICATION));
     }
 
     public SimulatedNode node(int index) {
@@ -62,22 +64,33 @@ public final class ThreeBrokers {
 
     public void declare(int node, String name, boolean autoDelete, Map<String, Object> arguments) {
         FieldTable table = FieldTable.of(arguments);
-        command(new Command.DeclareQueue(VHOST, name, true, false, autoDelete, table, node(node).broker().operator()));
+        command(new Command.DeclareQueue(
+                VHOST, name, true, false, autoDelete, table, node(node).broker().operator()));
         run(200);
     }
 
-    public void command(Command command) {
-        CompletableFuture<?> answer = node(STABLE).broker().commands().administer(List.of(command));
+    private CompletableFuture<?> ask(Command command) {
+        return node(STABLE).broker().commands().administer(List.of(command));
+    }
+
+    /** Submits a command without waiting; a later step of time fails if it is refused. */
+    public void begin(Command command) {
+        CompletableFuture<?> answer = ask(command);
+        listen(() -> answer.getNow(null));
+    }
+
+    private void command(Command command) {
+        CompletableFuture<?> answer = ask(command);
         await("an answer to " + command, answer::isDone);
         answer.join();
     }
 
     public void beginHandOver(String name, int to) {
-        node(STABLE).broker().commands().administer(List.of(new Command.TransferLead(VHOST, name, at(to).id())));
+        begin(new Command.TransferLead(VHOST, name, at(to).id()));
     }
 
     public void beginMove(String name, int to) {
-        node(STABLE).broker().commands().administer(List.of(new Command.MoveQueue(VHOST, name, at(to).id())));
+        begin(new Command.MoveQueue(VHOST, name, at(to).id()));
     }
 
     public boolean isLedBy(String name, int node) {

@@ -144,7 +144,8 @@ final class FailoverConsumer {
         Binding next = new Binding(leader);
         next.replaces = last == null || !isSuspendedThere ? 0 : last.number == 0 ? last.replaces : last.number;
         binding = next;
-        return new Resumption.Consumer(terms(usesCredit || isLeaving), next, servedEpoch, subscribedMillis, next.replaces);
+        return new Resumption.Consumer(
+                terms(usesCredit || isLeaving), next, servedEpoch, subscribedMillis, next.replaces);
     }
 
     void resumed(long numberThere) {
@@ -178,8 +179,6 @@ final class FailoverConsumer {
     private final class Binding implements Subscriber {
         final Attachment leader;
 
-        
-
         long number;
         long replaces;
         boolean isStarted;
@@ -189,7 +188,6 @@ final class FailoverConsumer {
 
         Binding(Attachment leader) {
             this.leader = leader;
-            
         }
 
         @Override

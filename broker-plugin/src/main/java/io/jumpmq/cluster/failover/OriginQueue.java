@@ -388,7 +388,8 @@ final class OriginQueue {
         if (leader.hasConsumers()) {
             giveBack(leader.port, consumers.numbersAt(leader), settlements.atLeader());
         }
-        if (route.replicas() != null) { leader.port.detach(loop);
+        if (route.replicas() != null) {
+            leader.port.detach(loop);
         }
         leader.phase = Phase.ENDED;
         attachment = null;

@@ -7,13 +7,6 @@ import static io.jumpmq.cluster.failover.RecordingClient.numbers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
-import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.flow.MemoryBudget;
-import io.jumpmq.metrics.DropReason;
-import io.jumpmq.simulation.SimulatedNode;
-import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,7 +126,8 @@ class ClassicMoveClientsTest extends FailoverScenario {
         connect().call(RecordingClient.consumeMethod(Q, "c", false, true), Method.BasicConsumeOk.class);
         move(THIRD);
         Method second = RecordingClient.consumeMethod(Q, "d", false, false);
-        assertThat(connect(THIRD).call(second, Method.ChannelClose.class).replyCode()).isEqualTo(403);
+        assertThat(connect(THIRD).call(second, Method.ChannelClose.class).replyCode())
+                .isEqualTo(403);
     }
 
     @Test

@@ -7,12 +7,7 @@ import static io.jumpmq.cluster.failover.RecordingClient.numbers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
-import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.flow.MemoryBudget;
-import io.jumpmq.metrics.DropReason;
-import io.jumpmq.simulation.SimulatedNode;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +25,10 @@ class ConsumerFailoverTest extends FailoverScenario {
         cluster.cut(LEADER, STABLE);
         connect(THIRD).publish(Q, numbers(2, 6));
         cluster.run(100);
+        cluster.freeze(STABLE);
         cluster.breakLanes(STABLE, LEADER);
+        cluster.run(200);
+        cluster.thaw(STABLE);
         cluster.run(3_000);
         assertThat(active.bodies()).isEqualTo(numbers(0, 4));
         active.ackAll();
@@ -110,7 +108,8 @@ class ConsumerFailoverTest extends FailoverScenario {
         loseLeaderDuring(() -> consumer.send(RecordingClient.consumeMethod(Q, "c", false, false)));
         consumer.awaitDeliveries(2);
         assertThat(consumer.all(Method.BasicConsumeOk.class)).hasSize(1);
-        assertThat(consumer.call(PASSIVE_DECLARE, Method.QueueDeclareOk.class).consumerCount()).isOne();
+        assertThat(consumer.call(PASSIVE_DECLARE, Method.QueueDeclareOk.class).consumerCount())
+                .isOne();
     }
 
     @Test

@@ -12,7 +12,6 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.simulation.SimulatedNode;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -62,7 +61,8 @@ class PublishFailoverTest extends FailoverScenario {
         cluster.run(100);
         cluster.breakLanes(STABLE, LEADER);
         cluster.run(3_000);
-        assertThat(publisher.all(Method.BasicNack.class).size() + drain(Q).size()).isEqualTo(5);
+        assertThat(publisher.all(Method.BasicNack.class).size() + drain(Q).size())
+                .isEqualTo(5);
     }
 
     @ParameterizedTest
@@ -71,7 +71,10 @@ class PublishFailoverTest extends FailoverScenario {
         cluster.declareQuorum(Q, Map.of());
         MemoryBudget memory = cluster.node(STABLE).broker().memory();
         memory.limit(limitBytes);
-RecordingClient publisher = connect().confirming(); cluster.crash(LEADER); cluster.crash(THIRD); List<String> body = List.of("x".repeat(100_000));
+        RecordingClient publisher = connect().confirming();
+        cluster.crash(LEADER);
+        cluster.crash(THIRD);
+        List<String> body = List.of("x".repeat(100_000));
         int sent = 0;
         for (; sent < 100 && !publisher.peer.mustWait(); sent++) {
             publisher.publish(Q, body);
@@ -101,7 +104,8 @@ RecordingClient publisher = connect().confirming(); cluster.crash(LEADER); clust
         assertThat(publisher.failures()).isEmpty();
         cluster.run(1_500);
         assertThat(publisher.failures()).hasSize(1);
-        assertThat(cluster.node(STABLE).broker().counters().drops().total(DropReason.UNREACHABLE)).isOne();
+        assertThat(cluster.node(STABLE).broker().counters().drops().total(DropReason.UNREACHABLE))
+                .isOne();
         publisher.publish(Q, List.of("later"));
         cluster.run(20);
         assertThat(publisher.failures()).hasSize(2);
@@ -136,10 +140,8 @@ RecordingClient publisher = connect().confirming(); cluster.crash(LEADER); clust
         publisher.publish(Q, numbers(0, 1));
         cluster.run(50);
         long since = cluster.nowMillis();
-        cluster.node(STABLE)
-                .broker()
-                .commands()
-                .administer(List.of(new Command.DeleteQueue(SimulatedNode.VHOST, Q, cluster.queue(STABLE, Q).id())));
+        cluster.begin(new Command.DeleteQueue(
+                SimulatedNode.VHOST, Q, cluster.queue(STABLE, Q).id()));
         publisher.await(Method.BasicNack.class);
         assertThat(cluster.nowMillis() - since).isLessThan(2_000);
         assertThat(consumer.all(Method.ChannelClose.class)).isEmpty();

@@ -62,12 +62,14 @@ final class RecordingClient implements SimulatedClient.Listener {
     <M extends Method> M call(Method method, Class<M> answer) {
         int before = all(answer).size();
         send(method);
-        cluster.await(answer.getSimpleName() + " after " + methods, () -> all(answer).size() > before);
+        cluster.await(
+                answer.getSimpleName() + " after " + methods, () -> all(answer).size() > before);
         return all(answer).get(before);
     }
 
     <M extends Method> M await(Class<M> type) {
-        cluster.await(type.getSimpleName() + " after " + methods, () -> !all(type).isEmpty());
+        cluster.await(
+                type.getSimpleName() + " after " + methods, () -> !all(type).isEmpty());
         return all(type).get(0);
     }
 

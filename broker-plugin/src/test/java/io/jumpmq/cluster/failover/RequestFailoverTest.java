@@ -9,11 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.flow.MemoryBudget;
-import io.jumpmq.metrics.DropReason;
-import io.jumpmq.simulation.SimulatedNode;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +56,8 @@ class RequestFailoverTest extends FailoverScenario {
         cluster.crash(LEADER);
         cluster.run(20);
         client.publish(Q, numbers(3, 5));
-        assertThat(client.call(new Method.QueuePurge(Q, false), Method.QueuePurgeOk.class).messageCount())
+        assertThat(client.call(new Method.QueuePurge(Q, false), Method.QueuePurgeOk.class)
+                        .messageCount())
                 .isEqualTo(5);
     }
 

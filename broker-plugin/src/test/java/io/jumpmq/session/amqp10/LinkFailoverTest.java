@@ -3,7 +3,6 @@ package io.jumpmq.session.amqp10;
 import static io.jumpmq.cluster.ThreeBrokers.LEADER;
 import static io.jumpmq.cluster.ThreeBrokers.STABLE;
 import static io.jumpmq.cluster.ThreeBrokers.THIRD;
-import static io.jumpmq.session.amqp10.Conversation.FIRST_TRANSFER;
 import static io.jumpmq.session.amqp10.Conversation.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -76,7 +75,8 @@ class LinkFailoverTest {
         run(3_000);
         assertThat(bodies()).containsExactly(0, 1, 2, 3, 4);
         assertThat(frames)
-                .filteredOn(Disposition.class::isInstance).isNotEmpty()
+                .filteredOn(Disposition.class::isInstance)
+                .isNotEmpty()
                 .allMatch(frame -> ((Disposition) frame).getState() instanceof Accepted);
         assertThat(session.queue().ready()).isEqualTo(3);
 
@@ -126,8 +126,8 @@ class LinkFailoverTest {
         modified.setMessageAnnotations(Map.of(Symbol.valueOf("x-reason"), "busy"));
         session.settle(0, 0, modified);
         run(3_000);
-        
-Message again = session.received().get(1);
+
+        Message again = session.received().get(1);
         assertThat(again.getMessageAnnotations().getValue()).containsEntry(Symbol.valueOf("x-reason"), "busy");
         assertThat(again.getDeliveryCount()).isOne();
     }
