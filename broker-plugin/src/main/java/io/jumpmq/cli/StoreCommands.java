@@ -14,10 +14,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq store}: looks at a data directory that no server uses. */
+/** {@code jumpmq store}: works on a data directory. */
 @Command(
         name = "store",
-        description = "Checks, repairs, migrates or dumps the data directory of a stopped node.",
+        description =
+                "Checks, repairs, migrates or dumps the data directory of a stopped node, or backs up a running one.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
 final class StoreCommands {
@@ -28,7 +29,7 @@ final class StoreCommands {
     }
 
     static CommandLine commandLine(Console console) {
-        return new CommandLine(new StoreCommands(console));
+        return new CommandLine(new StoreCommands(console)).addSubcommand(new StoreBackupCommand(console));
     }
 
     /** Something to be done with an open directory. */
@@ -69,7 +70,7 @@ final class StoreCommands {
         });
     }
 
-    private static String summary(Report report) {
+    static String summary(Report report) {
         return String.format(
                 Locale.ROOT,
                 "%,d files, %,d bytes, %,d records, %,d messages in %,d queues%n",

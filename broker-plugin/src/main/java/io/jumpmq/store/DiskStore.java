@@ -102,7 +102,12 @@ public final class DiskStore {
                 settings.maxUnflushedBytes(),
                 settings.onDamage() == StoreSettings.OnDamage.STOP);
         messages = new DiskMessageStore(
-                context, options, new SlotReader(formats), new LostDataMark(disks.catalog()), counters);
+                context,
+                options,
+                new SlotReader(formats),
+                new LostDataMark(disks.catalog()),
+                () -> OpenBackup.of(disks),
+                counters);
         raft = new RaftDirectory(disks.consensus(), found.consensus(), guard, failure);
         recorder =
                 new JournalRecorder(journal, messages::queues, messages::whenFlushed, raft::hasRoom, failure, nanoTime);

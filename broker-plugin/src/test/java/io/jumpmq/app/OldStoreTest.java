@@ -30,14 +30,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -215,32 +218,71 @@ class OldStoreTest {
         for (String node : List.of("n1", "n2", "n3")) {
             assertPassesStoreCheck(folder.resolve(node));
         }
+        List<String> addresses = addresses();
+        for (boolean takeMessages : List.of(false, true)) {
+            runCluster(folder, addresses, nodes -> {
+                nodes.forEach(OldStoreTest::awaitAllQueues);
+                assertHolds(fixture, nodes, takeMessages);
+            });
+        }
+    }
+
+    /** The release was killed while it moved 3,000 messages from n1 to n2. Both have those that n2 had not confirmed. */
+    @Test
+    void aMoveOfAReleaseIsFinishedWithLaterMessagesBehindItsBacklog(@TempDir Path folder) throws Exception {
+        unpack("0e52d9b-moving.zip", folder);
+        assertThat(migrate(folder.resolve("n3"), 2)).contains("The move of queue 'orders'");
+        runCluster(folder, addresses(), nodes -> {
+            ConnectionFactory factory = new ConnectionFactory();
+            factory.setUri(nodes.get(2).uri());
+            try (Connection connection = factory.newConnection();
+                    Channel channel = connection.createChannel()) {
+                channel.confirmSelect();
+                AtomicInteger count = new AtomicInteger(3_000);
+                await().until(() -> {
+                    JsonNode queue = Endpoint.of(nodes.get(1)).get("queues/%2F/orders");
+                    channel.basicPublish("", "orders", null, count.toString().getBytes(UTF_8));
+                    if (channel.waitForConfirms()) {
+                        count.incrementAndGet();
+                    }
+                    return queue.path("node").asText().equals("n2") && !queue.hasNonNull("move");
+                });
+                assertThat(taken(channel, "orders").stream()
+                                .map(body -> Integer.parseInt(body.trim()))
+                                .distinct()
+                                .toList())
+                        .isEqualTo(IntStream.range(0, count.get()).boxed().toList());
+            }
+        });
+    }
+
+    private static List<String> addresses() {
+        return Stream.generate(() -> "127.0.0.1:" + Ports.free()).limit(3).toList();
+    }
+
+    private static void runCluster(Path folder, List<String> addresses, ThrowingConsumer<List<JumpMq>> test)
+            throws Exception {
         Path secret = Files.createTempFile(folder, "secret", "");
         Files.writeString(secret, "the secret of a test cluster");
-        List<String> addresses =
-                Stream.generate(() -> "127.0.0.1:" + Ports.free()).limit(3).toList();
-        for (int start = 0; start < 2; start++) {
-            List<JumpMq> nodes = new CopyOnWriteArrayList<>();
-            ExecutorService starting = Executors.newCachedThreadPool();
-            try {
-                List<Future<?>> started = new ArrayList<>();
-                for (String address : addresses) {
-                    int number = addresses.indexOf(address) + 1;
-                    Map<String, String> settings =
-                            Map.of("cluster.secret_file", secret.toString(), "cluster.port", address);
-                    String contact = addresses.get(number % addresses.size());
-                    started.add(starting.submit(
-                            () -> nodes.add(EmbeddedCluster.startNode(number, folder, settings, contact))));
-                }
-                for (Future<?> node : started) {
-                    node.get(Timeouts.SECONDS, TimeUnit.SECONDS);
-                }
-                nodes.forEach(OldStoreTest::awaitAllQueues);
-                assertHolds(fixture, nodes, start == 1);
-            } finally {
-                starting.shutdownNow();
-                nodes.forEach(JumpMq::close);
+        Map<Integer, JumpMq> nodes = new ConcurrentSkipListMap<>();
+        ExecutorService starting = Executors.newCachedThreadPool();
+        try {
+            List<Future<?>> started = new ArrayList<>();
+            for (String address : addresses) {
+                int number = addresses.indexOf(address) + 1;
+                Map<String, String> settings =
+                        Map.of("cluster.secret_file", secret.toString(), "cluster.port", address);
+                String contact = addresses.get(number % addresses.size());
+                started.add(starting.submit(
+                        () -> nodes.put(number, EmbeddedCluster.startNode(number, folder, settings, contact))));
             }
+            for (Future<?> node : started) {
+                node.get(Timeouts.SECONDS, TimeUnit.SECONDS);
+            }
+            test.accept(List.copyOf(nodes.values()));
+        } finally {
+            starting.shutdownNow();
+            nodes.values().forEach(JumpMq::close);
         }
     }
 

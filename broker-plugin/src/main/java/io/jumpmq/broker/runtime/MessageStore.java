@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.ReplicaLog;
 import io.jumpmq.broker.queue.VolatileLog;
 import io.jumpmq.metrics.StoreFigures;
+import java.io.IOException;
 import java.util.List;
 
 /** Where the node keeps messages. */
@@ -41,6 +42,11 @@ public interface MessageStore {
         @Override
         public void clearLostData() {
             // There is no mark.
+        }
+
+        @Override
+        public Backup backup() throws IOException {
+            throw new IOException("this node has no data directory");
         }
 
         @Override
@@ -105,6 +111,9 @@ public interface MessageStore {
 
     /** Removes that mark, once the catalog has durably recorded the loss. Any thread; takes effect a moment later. */
     void clearLostData();
+
+    /** Opens a backup of all that is flushed. Any thread but a loop's: it waits for the disk. */
+    Backup backup() throws IOException;
 
     /** Whether it cannot take more for now. Any thread. */
     Congestion congestion();

@@ -27,6 +27,7 @@ public final class ApiRoutes {
         QueueDocuments queues = new QueueDocuments(node, gathering, statistics, channel);
         new QueueResources(queues, channel).addTo(routes);
         new HomeResources(node).addTo(routes);
+        new BackupResources(node).addTo(routes);
         new ReplicaResources(node, queues).addTo(routes);
         new BulkReplicaResources(node).addTo(routes);
         new PeekResources(node, gathering).addTo(routes);

@@ -101,7 +101,7 @@ public final class CatalogJournal {
         return String.format("%016d%s", generation, SNAPSHOT);
     }
 
-    static String journalName(long generation) {
+    public static String journalName(long generation) {
         return String.format("%016d%s", generation, JOURNAL);
     }
 

@@ -29,10 +29,15 @@ public final class DualSlotFile {
 
     /** Writes the file anew, with the same note twice. */
     public static void create(Disk disk, String name, long... numbers) throws IOException {
+        disk.replace(name, content(numbers));
+    }
+
+    /** A whole file with the same note twice. */
+    public static ByteBuffer content(long... numbers) {
         ByteBuffer out = ByteBuffer.allocate(SIZE);
         put(out.slice(0, NOTE), numbers);
         put(out.slice(SECTOR, NOTE), numbers);
-        disk.replace(name, out);
+        return out;
     }
 
     static DualSlotFile open(Disk disk, String name) throws IOException {

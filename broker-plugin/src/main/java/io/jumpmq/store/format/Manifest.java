@@ -2,6 +2,7 @@ package io.jumpmq.store.format;
 
 import io.jumpmq.store.disk.Disk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 
 /**
  * Which files of a directory count: what it names and is not there was removed, and what is there and not named is of no use.
@@ -22,7 +23,11 @@ public record Manifest(long first, long last, long snapshotBytes) {
 
     /** Makes a file of it, in place of any that is there. */
     public void create(Disk disk) throws IOException {
-        DualSlotFile.create(disk, NAME, last, first, snapshotBytes);
+        disk.replace(NAME, content());
+    }
+
+    public ByteBuffer content() {
+        return DualSlotFile.content(last, first, snapshotBytes);
     }
 
     public static DualSlotFile open(Disk disk) throws IOException {

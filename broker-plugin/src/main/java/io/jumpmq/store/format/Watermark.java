@@ -2,6 +2,7 @@ package io.jumpmq.store.format;
 
 import io.jumpmq.store.disk.Disk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Comparator;
 
 /**
@@ -23,7 +24,11 @@ public record Watermark(long number, long end) implements Comparable<Watermark> 
 
     /** Makes a file of it, in place of any that is there. */
     public void create(Disk disk) throws IOException {
-        DualSlotFile.create(disk, NAME, number, end);
+        disk.replace(NAME, content());
+    }
+
+    public ByteBuffer content() {
+        return DualSlotFile.content(number, end);
     }
 
     public static DualSlotFile open(Disk disk) throws IOException {

@@ -6,6 +6,7 @@ import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.LogListener.Recovered;
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.ReplicaLog;
+import io.jumpmq.broker.runtime.Backup;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.metrics.DiskCounters;
@@ -14,6 +15,7 @@ import io.jumpmq.metrics.StoreFigures;
 import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.SlotReader;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -43,10 +45,16 @@ public final class DiskMessageStore implements MessageStore {
     public record Options(
             Duration flushEvery, long diskFreeLimitBytes, long maxUnflushedBytes, boolean stopsAtDamage) {}
 
+    /** Opens backups of the whole data directory. */
+    public interface Backups {
+        Backup open() throws IOException;
+    }
+
     private final WriterContext context;
     private final MessageSegments segments;
     private final long maxUnflushedBytes;
     private final LogReader reader;
+    private final Backups backups;
     private final LostDataMark lostData;
     private final DiskCounters diskCounters;
     private final StoreCounters counters = new StoreCounters();
@@ -63,10 +71,12 @@ public final class DiskMessageStore implements MessageStore {
             Options options,
             SlotReader slots,
             LostDataMark lostData,
+            Backups backups,
             DiskCounters diskCounters) {
         this.context = context;
         this.segments = context.segments();
         this.maxUnflushedBytes = options.maxUnflushedBytes;
+        this.backups = backups;
         this.lostData = lostData;
         this.diskCounters = diskCounters;
         DeferredMessages deferred = new DeferredMessages();
@@ -138,6 +148,11 @@ public final class DiskMessageStore implements MessageStore {
     @Override
     public void clearLostData() {
         context.files().runInOrder(lostData::clear);
+    }
+
+    @Override
+    public Backup backup() throws IOException {
+        return backups.open();
     }
 
     private void handOver(WriteBatch batch) {
