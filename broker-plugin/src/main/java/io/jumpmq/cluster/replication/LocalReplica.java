@@ -100,12 +100,16 @@ final class LocalReplica implements LogListener {
         current.adopt(flushed);
     }
 
-    /** Rule 3: after a restart a leader needs a new epoch, unless it is the only replica. */
+    /**
+     * Rule 3: after a restart a leader needs a new epoch, unless it is the only replica. One that began alone continues if a replica
+     * is added first, since that accepts no session before the new epoch.
+     */
     private boolean mayLead(ReplicaSet known) {
         Incarnation self = shared.node.incarnation();
-        boolean restartsAlone = known.replicas().size() == 1
-                && queue.isRecoverable()
-                && known.leader().node().equals(self.node());
+        boolean isAlone = known.replicas().size() == 1
+                || (leadership != null && known.inSync().size() == 1);
+        boolean restartsAlone =
+                isAlone && queue.isRecoverable() && known.leader().node().equals(self.node());
         return known.hasLeader() && (known.leader().equals(self) || restartsAlone);
     }
 
