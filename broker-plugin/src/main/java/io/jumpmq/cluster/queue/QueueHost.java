@@ -146,9 +146,7 @@ final class QueueHost implements LaneHandler {
                 parting.close(loop, ConsumerExit.INTERRUPTED, returned -> {});
             }
         }
-        attached.clear();
-        outlivingLane.clear();
-        queues.clear();
+        origins.leave(origin, this);
     }
 
     @Override

@@ -5,13 +5,15 @@ import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.LeaderPort;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The origins on other nodes whose lanes end on one loop: the lane that each uses now, and what it left when its last one broke. */
 final class VisitingOrigins {
     /** How long an origin has to resume over a new lane, before its consumers leave and their deliveries are requeued. */
     private static final long RESUME_MILLIS = 1_000;
 
-    private record Visit(long lane, QueueHost host) {}
+    /** @param host null once the lane has closed */
+    private record Visit(long lane, @Nullable QueueHost host) {}
 
     private record Key(long origin, LeaderPort leader) {}
 
@@ -34,10 +36,15 @@ final class VisitingOrigins {
             return last.lane == lane;
         }
         visits.put(origin, new Visit(lane, host));
-        if (last != null) {
+        if (last != null && last.host != null) {
             last.host.end("the peer has opened a new lane");
         }
         return true;
+    }
+
+    /** A lane has closed. Only its number is kept, to refuse older lanes. */
+    void leave(long origin, QueueHost host) {
+        visits.computeIfPresent(origin, (unused, visit) -> visit.host == host ? new Visit(visit.lane, null) : visit);
     }
 
     /** Keeps an origin's consumers and deliveries at a leader, without serving them, until it resumes or the time is up. */

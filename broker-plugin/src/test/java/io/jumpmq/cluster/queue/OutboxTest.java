@@ -223,6 +223,25 @@ class OutboxTest {
     }
 
     @Test
+    void watchedStatisticsAreSentOnlyWhenTheyChange() {
+        long queue = declare();
+        QueuePort port = node.vhost().requireQueue("q").port();
+        WatchedFigures figures = new WatchedFigures(loop, outbox, id -> port.figures());
+        loop.run(() -> {
+            outbox.open(new TestLane(RECEIVER, 100));
+            figures.watch(queue);
+        });
+        node.advance(5_000);
+        assertThat(sent).hasSize(1);
+
+        Message message =
+                new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1]);
+        loop.run(() -> port.publish(loop, message));
+        node.advance(5_000);
+        assertThat(sent).hasSize(2);
+    }
+
+    @Test
     void aCongestedHomeTellsWhatItHasReceivedAndWithholdsCredit() {
         publish(RECEIVER, declare());
         QueueHost host = new QueueHost(
