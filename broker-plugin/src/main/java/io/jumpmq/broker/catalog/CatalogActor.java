@@ -154,10 +154,13 @@ public final class CatalogActor implements CatalogLog.Machine {
      * @param awaited whether the answer waits until durable changes are on disk
      */
     public void submit(Loop from, Command command, String user, boolean awaited, Receiver<CatalogLog.Outcome> answer) {
-        from.send(
-                loop,
-                propose,
-                new Request(List.of(command), user, awaited, outcome -> loop.send(from, answer, outcome)));
+        submitAll(from, List.of(command), user, awaited, answer);
+    }
+
+    /** As {@link #submit}, for commands that take effect together or not at all. */
+    public void submitAll(
+            Loop from, List<Command> commands, String user, boolean awaited, Receiver<CatalogLog.Outcome> answer) {
+        from.send(loop, propose, new Request(commands, user, awaited, outcome -> loop.send(from, answer, outcome)));
     }
 
     /**

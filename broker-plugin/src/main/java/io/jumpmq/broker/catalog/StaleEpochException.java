@@ -7,6 +7,11 @@ import io.jumpmq.value.ReplyCode;
 public final class StaleEpochException extends AmqpException {
     private static final long serialVersionUID = 1L;
 
+    /** With the text of one that another process has thrown. */
+    public StaleEpochException(String text) {
+        super(ReplyCode.PRECONDITION_FAILED, text);
+    }
+
     StaleEpochException(ExchangeRecord exchange, long wanted, long epoch) {
         super(
                 ReplyCode.PRECONDITION_FAILED,

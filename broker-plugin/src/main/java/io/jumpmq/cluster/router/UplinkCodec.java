@@ -5,16 +5,19 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ChangeCodec;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.CommandCodec;
+import io.jumpmq.broker.catalog.StaleEpochException;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.gossip.Address;
 import io.jumpmq.gossip.Member;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.LimitException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +54,10 @@ final class UplinkCodec {
     private static final byte NO_QUORUM = 3;
     private static final byte UNKNOWN = 4;
 
+    // Refusals that the HTTP API and AMQP 1.0 report in their own way.
+    private static final byte STALE_EPOCH = 5;
+    private static final byte OVER_LIMIT = 6;
+
     private UplinkCodec() {}
 
     static void writeChanges(ByteBuf out, List<Change> changes) {
@@ -85,7 +92,11 @@ final class UplinkCodec {
         } else if (outcome instanceof Outcome.Unknown unknown) {
             Wire.writeString(out.writeByte(UNKNOWN), unknown.why());
         } else {
-            out.writeByte(REFUSED).writeInt(outcome instanceof Outcome.Refused refused ? refused.index() : -1);
+            out.writeByte(
+                    failure instanceof StaleEpochException
+                            ? STALE_EPOCH
+                            : failure instanceof LimitException ? OVER_LIMIT : REFUSED);
+            out.writeInt(outcome instanceof Outcome.Refused refused ? refused.index() : -1);
             Wire.writeString(out, failure.reply().name());
             Wire.writeString(out, String.valueOf(failure.getMessage()));
         }
@@ -96,11 +107,16 @@ final class UplinkCodec {
             case COMMITTED -> new Outcome.Committed(readChanges(in));
             case NO_QUORUM -> new Outcome.NoQuorum(Wire.readString(in));
             case UNKNOWN -> new Outcome.Unknown(Wire.readString(in));
-            case REFUSED ->
-                new Outcome.Refused(
-                        in.readInt(), new AmqpException(ReplyCode.valueOf(Wire.readString(in)), Wire.readString(in)));
+            case REFUSED -> readRefusal(in, AmqpException::new);
+            case OVER_LIMIT -> readRefusal(in, LimitException::new);
+            case STALE_EPOCH -> readRefusal(in, (reply, text) -> new StaleEpochException(text));
             default -> throw new IllegalArgumentException("unknown outcome");
         };
+    }
+
+    private static Outcome readRefusal(ByteBuf in, BiFunction<ReplyCode, String, AmqpException> reason) {
+        return new Outcome.Refused(
+                in.readInt(), reason.apply(ReplyCode.valueOf(Wire.readString(in)), Wire.readString(in)));
     }
 
     static void writeMember(ByteBuf out, Member member) {

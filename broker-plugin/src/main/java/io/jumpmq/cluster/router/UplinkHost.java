@@ -3,7 +3,6 @@ package io.jumpmq.cluster.router;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.cluster.link.Fragments;
@@ -11,7 +10,6 @@ import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.gossip.Member;
-import io.jumpmq.value.AmqpException;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.Consumer;
@@ -81,26 +79,14 @@ final class UplinkHost implements LaneHandler {
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The router receives the outcome.
     private void propose(long id, boolean isEach, String user, boolean awaited, List<Command> commands) {
         Receiver<List<Outcome>> answer =
                 outcomes -> respond(id, out -> Wire.writeList(out, outcomes, UplinkCodec::writeOutcome));
         if (isEach) {
             broker.commands().submitEach(loop, commands, user, awaited, answer);
-        } else if (commands.size() == 1) {
-            broker.commands().submit(loop, commands.get(0), user, awaited, outcome -> answer.receive(List.of(outcome)));
         } else {
-            broker.commands()
-                    .administer(commands, user)
-                    .whenComplete((changes, failure) -> loop.submit(
-                            answer, List.of(failure == null ? new Outcome.Committed(changes) : refusal(failure))));
+            broker.commands().submitAll(loop, commands, user, awaited, outcome -> answer.receive(List.of(outcome)));
         }
-    }
-
-    private static Outcome refusal(Throwable failure) {
-        return failure instanceof RefusedCommandException refused
-                ? new Outcome.Refused(refused.index(), refused.reason())
-                : new Outcome.Refused(-1, (AmqpException) failure);
     }
 
     /** A node without a leader may be missing entries, so it sends the router to another. */
