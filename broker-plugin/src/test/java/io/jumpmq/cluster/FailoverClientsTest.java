@@ -116,6 +116,26 @@ class FailoverClientsTest extends ReplicationScenario {
         cluster.await("the cancellation", 3_000, () -> !consumer.isOpen());
     }
 
+    /** The catalog decides the move before it records the restart, and the node serves its queue meanwhile. */
+    @Test
+    void aMoveThatOvertakesARestartKeepsTransientMessages() throws IOException {
+        cluster.start(3, node -> {});
+        ClusteredNode first = cluster.nodes().get(0);
+        leader = cluster.nodes().get(1);
+        follower = cluster.nodes().get(2);
+        queue = cluster.declare(leader, "q", Map.of());
+        faults.crash(leader);
+        faults.isolate(leader);
+        faults.start(leader);
+        cluster.command(first, new Command.MoveQueue(VHOST, queue.name, follower.id()));
+        QueueClient publisher = cluster.connect(leader, queue);
+        String name = publisher.publish(0, false);
+        awaitConfirms(publisher);
+        faults.healNetwork();
+        cluster.await("the move", () -> cluster.leader(queue) == follower);
+        assertThat(hold(follower, 1).received()).containsExactly(name);
+    }
+
     @Test
     void aClassicQueueMovesWithItsTransientMessagesAndConsumers() throws IOException {
         cluster.start(3, node -> {});

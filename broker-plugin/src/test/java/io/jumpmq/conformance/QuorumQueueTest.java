@@ -1,19 +1,26 @@
 package io.jumpmq.conformance;
 
 import static io.jumpmq.conformance.BrokerUnderTest.await;
+import static io.jumpmq.conformance.BrokerUnderTest.bytes;
 import static io.jumpmq.conformance.BrokerUnderTest.next;
 import static io.jumpmq.conformance.BrokerUnderTest.take;
 import static io.jumpmq.conformance.BrokerUnderTest.unique;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
 import io.jumpmq.testing.Timeouts;
+import java.net.URI;
+import java.net.URL;
+import java.net.URLConnection;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What is special about quorum queues. */
@@ -39,6 +46,20 @@ class QuorumQueueTest {
         broker.publish(queue, "1", "2", "3");
         broker.channel().waitForConfirmsOrDie(Timeouts.MILLIS);
         assertThat(broker.drain(queue, 3)).containsExactly("1", "2", "3");
+    }
+
+    @Test
+    @EnabledIf("io.jumpmq.conformance.TestedBroker#isCluster")
+    void onAClusterItHasThreeReplicasInSync() throws Exception {
+        URL document = URI.create(TestedBroker.managementUri() + "/api/queues/%2F/" + quorum())
+                .toURL();
+        await().ignoreExceptions().untilAsserted(() -> {
+            URLConnection api = document.openConnection();
+            api.setRequestProperty(
+                    "Authorization", "Basic " + Base64.getEncoder().encodeToString(bytes("guest:guest")));
+            assertThat(new ObjectMapper().readTree(api.getInputStream()).path("in_sync"))
+                    .hasSize(3);
+        });
     }
 
     @Test
