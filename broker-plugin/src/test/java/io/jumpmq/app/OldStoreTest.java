@@ -41,6 +41,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.assertj.core.api.ThrowingConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -188,6 +189,7 @@ class OldStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void migratingAMemberNamesTheQuorumQueuesThatWillGrow(@TempDir Path folder) throws Exception {
         unpack("0e52d9b-cluster-killed.zip", folder);
         StringBuilder said = new StringBuilder();
@@ -229,6 +231,7 @@ class OldStoreTest {
 
     /** The release was killed while it moved 3,000 messages from n1 to n2. Both have those that n2 had not confirmed. */
     @Test
+    @Tag("slow")
     void aMoveOfAReleaseIsFinishedWithLaterMessagesBehindItsBacklog(@TempDir Path folder) throws Exception {
         unpack("0e52d9b-moving.zip", folder);
         assertThat(migrate(folder.resolve("n3"), 2)).contains("The move of queue 'orders'");

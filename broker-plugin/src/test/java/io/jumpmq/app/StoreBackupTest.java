@@ -19,10 +19,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code jumpmq store backup} against a running node. */
+@Tag("slow")
 class StoreBackupTest {
     @TempDir
     private Path folder;
