@@ -92,6 +92,16 @@ class FailoverClientsTest extends ReplicationScenario {
     }
 
     @Test
+    void aFailoverMarksWaitingMessagesWithoutCountingADelivery() throws IOException {
+        start(3);
+        publish(leader, 1);
+        faults.crash(leader);
+        QueueClient.Delivery delivery = hold(follower, 1).deliveries.get(0);
+        assertThat(delivery.redelivered()).isTrue();
+        assertThat(delivery.count()).isZero();
+    }
+
+    @Test
     void aHandOverMarksNoMessageAsRedelivered() throws IOException {
         start(3);
         List<String> names = publish(leader, 4);

@@ -184,7 +184,7 @@ final class Deliveries {
             if (entry == null) {
                 continue;
             }
-            entry.acquiredCount++;
+            entry.acquiredCount = Math.max(0, entry.acquiredCount) + 1;
             entry.deliveryCount += failed ? 1 : 0;
             if (entry.deliveryCount > deliveryLimit) {
                 deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);

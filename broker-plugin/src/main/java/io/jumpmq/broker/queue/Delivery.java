@@ -8,10 +8,18 @@ import io.jumpmq.broker.message.Message;
  *
  * @param position its place among all messages of its queue, in the order of publishing
  * @param attempt another one each time that the queue hands a message out and waits for an answer; 0: it does not wait
- * @param acquiredCount how often it was delivered before and came back, as far as its queue remembers
+ * @param acquiredCount how often it was delivered before and came back, as far as its queue remembers; or {@link #POSSIBLY_ACQUIRED}
  * @param deliveryCount how often of these that was a failure
  */
 public record Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount) {
+    /** It may have been delivered before a crash or a failover. That marks it as redelivered, and counts nothing. */
+    public static final int POSSIBLY_ACQUIRED = -1;
+
+    /** How often it is known to have come back. */
+    public int returns() {
+        return Math.max(acquiredCount, deliveryCount);
+    }
+
     /** What is kept of it until it is settled. A body from another node is a copy, which would count nowhere. */
     public Delivery keptFor(QueuePort queue) {
         return queue.isHere()
@@ -26,6 +34,6 @@ public record Delivery(Message message, long position, int attempt, int acquired
 
     /** Whether it was delivered before and came back. */
     public boolean redelivered() {
-        return acquiredCount > 0;
+        return acquiredCount != 0;
     }
 }

@@ -95,7 +95,7 @@ public final class MessageQueue {
         counters.published++;
         QueueEntry entry = newEntry(message, stamp, nowMillis);
         if (redelivered) {
-            entry.acquiredCount = 1;
+            entry.markPossiblyAcquired();
             ready.markSeen(entry);
         }
         QueueConsumer consumer = ready.count() == 0 ? consumers.next(entry) : null;

@@ -333,7 +333,9 @@ final class PagedSequence {
             reached = Math.max(reached, stored.position());
             if (belongs(last, stored.position(), stored.death() != null)) {
                 QueueEntry entry = storage.loaded(stored, priorities.lowest(), pagedOut);
-                entry.acquiredCount = Math.max(entry.acquiredCount, entry.position() <= seen ? 1 : 0);
+                if (entry.position() <= seen) {
+ entry.markPossiblyAcquired();
+}
                 hold(entry);
             }
         }

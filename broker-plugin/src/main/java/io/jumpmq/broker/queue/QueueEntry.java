@@ -106,7 +106,12 @@ public sealed class QueueEntry {
 
     /** Whether it was delivered before and came back. */
     public boolean redelivered() {
-        return acquiredCount > 0;
+        return acquiredCount != 0;
+    }
+
+    /** An earlier leader, or this one before a crash, may have delivered it. */
+    void markPossiblyAcquired() {
+        acquiredCount = redelivered() ? acquiredCount : Delivery.POSSIBLY_ACQUIRED;
     }
 
     /** How often that was a failure. */

@@ -243,7 +243,8 @@ final class HostedDeliveries {
             held.add(new Held(queue, delivery));
         }
         out.writeLong(delivery.position());
-        out.writeByte(Math.min(delivery.acquiredCount(), Byte.MAX_VALUE));
+        int acquired = Math.min(delivery.acquiredCount(), Byte.MAX_VALUE);
+        out.writeByte(outbox.speaksVersion3() ? acquired : Math.abs(acquired)); // Earlier versions know only counts.
         out.writeInt(delivery.deliveryCount());
         writer.write(out, delivery.message());
     }

@@ -15,8 +15,7 @@ final class Outbox extends BatchWriter {
 
     private int orderStart;
 
-    /** Nodes of earlier versions know only whether a request was answered. */
-    private boolean reportsNotLeader;
+    private boolean speaksVersion3;
 
     /** @param last writes what was collected during a turn, when the turn ends */
     Outbox(Loop loop, Runnable last) {
@@ -50,8 +49,12 @@ final class Outbox extends BatchWriter {
     }
 
     /** The peer has shown that it speaks version 3. */
-    void reportNotLeader() {
-        reportsNotLeader = true;
+    void noteVersion3() {
+        speaksVersion3 = true;
+    }
+
+    boolean speaksVersion3() {
+        return speaksVersion3;
     }
 
     /** Answers a request that has no result. */
@@ -66,7 +69,7 @@ final class Outbox extends BatchWriter {
         if (reply instanceof Answered<R> answered) {
             writer.accept(out.writeByte(Numbers.ANSWERED), answered.value());
         } else {
-            boolean isNotLeader = reportsNotLeader && reply instanceof QueueReply.NotLeader<R>;
+            boolean isNotLeader = speaksVersion3 && reply instanceof QueueReply.NotLeader<R>;
             out.writeByte(isNotLeader ? Numbers.NOT_LEADER : Numbers.UNREACHABLE);
         }
         end();

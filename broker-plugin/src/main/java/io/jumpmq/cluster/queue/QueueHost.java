@@ -273,7 +273,7 @@ final class QueueHost implements LaneHandler {
             end("the peer has opened a new lane");
             return;
         }
-        outbox.reportNotLeader();
+        outbox.noteVersion3();
         detach(id);
         LeaderPort leader = current(id);
         attached.put(id, leader);

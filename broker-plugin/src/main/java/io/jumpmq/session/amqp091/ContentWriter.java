@@ -96,9 +96,9 @@ final class ContentWriter {
             changes.put(DeadLetter.FAILED_DELIVERIES, null);
         }
         if (counts) {
-            changes.put("x-delivery-count", (long) Math.max(delivery.acquiredCount(), delivery.deliveryCount()));
+            changes.put("x-delivery-count", (long) delivery.returns());
             if (delivery.redelivered()) {
-                changes.put("x-acquired-count", (long) delivery.acquiredCount());
+                changes.put("x-acquired-count", (long) Math.max(0, delivery.acquiredCount()));
             }
         }
         return changes.isEmpty()

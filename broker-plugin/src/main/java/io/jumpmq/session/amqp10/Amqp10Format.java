@@ -131,7 +131,7 @@ public final class Amqp10Format implements MessageFormat {
     static byte[] encodeBeforeBody(Message message, Delivery delivery, boolean counts) {
         MapSection annotations = new MapSection();
         if (counts) {
-            long returns = Math.max(delivery.acquiredCount(), delivery.deliveryCount());
+            long returns = delivery.returns();
             annotations
                     .symbol(BrokerAnnotations.ACQUIRED_COUNT)
                     .writeByte(TypeCode.LONG)
