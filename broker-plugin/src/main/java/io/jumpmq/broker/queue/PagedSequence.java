@@ -334,8 +334,8 @@ final class PagedSequence {
             if (belongs(last, stored.position(), stored.death() != null)) {
                 QueueEntry entry = storage.loaded(stored, priorities.lowest(), pagedOut);
                 if (entry.position() <= seen) {
- entry.markPossiblyAcquired();
-}
+                    entry.markPossiblyAcquired();
+                }
                 hold(entry);
             }
         }

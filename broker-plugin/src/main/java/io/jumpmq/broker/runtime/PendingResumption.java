@@ -62,9 +62,8 @@ final class PendingResumption {
         };
         Runnable finish = () -> {
             if (unreadable.stream().anyMatch(position -> position >= resumption.resendFrom())) {
-                history
-                        .refuseLast(); // A number that is missing may be the unreadable message, so it must not count
-                                       // as consumed.
+                // A missing number may be the unreadable message, so it must not count as consumed.
+                history.refuseLast();
             }
             isRead = true;
             then.run();
