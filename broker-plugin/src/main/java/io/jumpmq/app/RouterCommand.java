@@ -17,7 +17,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code jumpmq router}: serves clients without a store, until it is told to stop. */
+/** {@code jumpmq router}: serves clients without a store, until a signal stops it. */
 @Command(
         name = "router",
         description = {

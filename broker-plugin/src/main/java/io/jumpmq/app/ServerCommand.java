@@ -140,12 +140,12 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     /**
-     * Runs a broker until it is told to stop, and returns the exit code.
+     * Runs a broker until a signal or an operator stops it, and returns the exit code.
      *
      * @param host the address of all listeners; null: each has its own
      * @param role makes it a router, or leaves it a server
      */
-    @SuppressWarnings("SystemOut") // The banner is for whoever started it.
+    @SuppressWarnings("SystemOut") // Scripts wait for the banner.
     static int serve(Supplier<Settings> sources, @Nullable String host, UnaryOperator<JumpMq.Builder> role) {
         long started = System.nanoTime();
         Thread.setDefaultUncaughtExceptionHandler(ServerCommand::onDeath);

@@ -63,7 +63,7 @@ public class BatchWriter {
     public ByteBuf begin() {
         unfinished++;
         if (isClosed) {
-            return Unpooled.buffer(); // Nobody reads it.
+            return Unpooled.buffer(); // The record is discarded.
         }
         ByteBuf buffer = batch;
         if (buffer == null) {

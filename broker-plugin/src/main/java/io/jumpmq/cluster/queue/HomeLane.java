@@ -39,9 +39,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One lane to the home of queues, seen by those who use them: what was sent and not answered, who waits for what, who consumes. With the lane all of it
- * ends, and everybody is told that nobody knows more. The lane sends nothing a second time; a
- * {@link FailoverQueue} may, over the next one.
+ * One lane to a node that leads queues: its unanswered publishes, pending requests and consumers. When the lane closes, all of them
+ * fail with an unknown outcome. The lane sends nothing a second time; a {@link FailoverQueue} may, over the next one.
  *
  * <p>Publishes are numbered in the order sent, deliveries in the order received: both ends count, so that no number goes over the wire but in answers.
  */
