@@ -81,7 +81,7 @@ public final class Tls {
      *
      * @throws FileSystemException naming the file that cannot be used
      */
-    public static Tls load(TlsSettings settings) throws FileSystemException {
+    static Tls load(TlsSettings settings) throws FileSystemException {
         return new Tls(settings, parse(settings, read(settings)));
     }
 

@@ -1,5 +1,6 @@
 package io.jumpmq.transport;
 
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -38,6 +39,15 @@ public record TlsSettings(
             }
             return require ? REQUIRED : OPTIONAL;
         }
+    }
+
+    /**
+     * Reads the files.
+     *
+     * @throws FileSystemException naming the file that cannot be used
+     */
+    public Tls load() throws FileSystemException {
+        return Tls.load(this);
     }
 
     List<Path> files() {

@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import com.fasterxml.jackson.databind.node.TextNode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -310,16 +311,21 @@ class OldStoreTest {
         }
         if (takeMessages) {
             JsonNode messages = Contents.takeMessages(Endpoint.of(nodes.get(0)));
-            assertContains(withUrgentFirst(messages), withUrgentFirst(expected.path("messages")), "messages");
+            boolean isReplicated = nodes.size() > 1;
+            assertContains(comparable(messages, isReplicated), comparable(expected.path("messages"), isReplicated), "messages");
         }
     }
 
-    /** A quorum queue keeps order among its urgent messages (priority 5 here) and among the others; the releases ignored priority. */
-    private static JsonNode withUrgentFirst(JsonNode messages) {
+    /**
+     * A quorum queue keeps order among its urgent messages (priority 5 here) and among the others; the releases ignored priority.
+     * If it has grown to several replicas during the first start, the second one flags all its messages as redelivered.
+     */
+    private static JsonNode comparable(JsonNode messages, boolean isReplicated) {
         ObjectNode sorted = messages.deepCopy();
         List<JsonNode> quorum = messages.required("quorum")
                 .valueStream()
                 .sorted(Comparator.comparing(message -> !message.asText().contains("[a/b, e, 2, 5, ")))
+                .<JsonNode>map(message -> isReplicated ? TextNode.valueOf(message.asText().replace("| new |", "| redelivered |")) : message)
                 .toList();
         sorted.putArray("quorum").addAll(quorum);
         return sorted;

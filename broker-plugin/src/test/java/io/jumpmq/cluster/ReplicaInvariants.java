@@ -29,7 +29,10 @@ import java.util.function.Function;
  */
 final class ReplicaInvariants {
     /** The version of the replica set under which it was observed. */
-    private record SafeCount(int count, long version) {}
+    private record SafeCount(long position, int count, long version) {}
+
+    /** A publish whose confirm was lost is enqueued again, at another position, if it has left the queue meanwhile. */
+    private record SafeDeletion(long position, long version) {}
 
     private record Content(List<Stored> source, Map<String, Stored> byName) {}
 
@@ -42,8 +45,7 @@ final class ReplicaInvariants {
     private final Map<Long, String> positions = new HashMap<>();
     private final Map<String, SafeCount> safe = new HashMap<>();
 
-    /** With the version under which the deletion was observed. */
-    private final Map<String, Long> safelyDeleted = new HashMap<>();
+    private final Map<String, SafeDeletion> safelyDeleted = new HashMap<>();
 
     private Set<NodeId> lastInSync = Set.of();
     private long lastVersion;
@@ -109,7 +111,7 @@ final class ReplicaInvariants {
         Set<NodeId> now = new HashSet<>();
         inSync.forEach(replica -> now.add(replica.node()));
         if (!lastInSync.containsAll(now) || queue.version() > lastVersion + 1) {
-            safelyDeleted.values().removeIf(version -> version == lastVersion);
+            safelyDeleted.values().removeIf(deletion -> deletion.version == lastVersion);
             safe.values().removeIf(count -> count.version == lastVersion);
         }
         lastInSync = now;
@@ -118,11 +120,14 @@ final class ReplicaInvariants {
 
     private void checkNothingSafeIsUndone(Replica replica) {
         flushed(replica).forEach((message, stored) -> {
-            if (safelyDeleted.containsKey(message)) {
+            SafeDeletion deletion = safelyDeleted.get(message);
+            if (deletion != null && deletion.position != stored.position()) {
+                safelyDeleted.remove(message);
+            } else if (deletion != null) {
                 throw violation(replica, "is in sync and holds " + message + ", whose deletion was safe");
             }
             SafeCount before = safe.get(message);
-            if (before != null && stored.deliveryCount() < before.count && !isDamaged(replica, message)) {
+            if (before != null && before.position == stored.position() && stored.deliveryCount() < before.count && !isDamaged(replica, message)) {
                 throw violation(
                         replica, "counts " + stored.deliveryCount() + " returns of " + message + " after " + before);
             }
@@ -139,20 +144,20 @@ final class ReplicaInvariants {
         for (String message : List.copyOf(safe.keySet())) {
             if (all.stream().noneMatch(one -> one.containsKey(message))
                     && inSync.stream().noneMatch(replica -> isDamaged(replica, message))) {
-                safe.remove(message);
-                safelyDeleted.put(message, lastVersion);
+                safelyDeleted.put(message, new SafeDeletion(safe.remove(message).position, lastVersion));
                 counts.add("safe deletions");
             }
         }
         for (String message : all.get(0).keySet()) {
+            long position = all.get(0).get(message).position();
             int count = Integer.MAX_VALUE;
             for (Map<String, Stored> one : all) {
                 Stored stored = one.get(message);
-                count = Math.min(count, stored == null ? -1 : stored.deliveryCount());
+                count = Math.min(count, stored == null || stored.position() != position ? -1 : stored.deliveryCount());
             }
             SafeCount before = safe.get(message);
-            if (count > (before == null ? -1 : before.count)) {
-                safe.put(message, new SafeCount(count, lastVersion));
+            if (count > (before == null || before.position != position ? -1 : before.count)) {
+                safe.put(message, new SafeCount(position, count, lastVersion));
                 counts.add("safe delivery counts", count > 0 ? 1 : 0);
             }
         }

@@ -335,6 +335,7 @@ final class ReplicatedCluster {
             await(client + " has all answers", () -> client.isAnswered() || !client.isOpen());
         }
         clients.forEach(QueueClient::close);
+        run(1_200); // A new leader has no consumers until it has waited for their resumptions.
         for (QueueHistory queue : queues.keySet()) {
             await(queue.name + " has taken back all deliveries", 10_000, () -> isUnused(queue));
         }

@@ -72,7 +72,8 @@ final class ReplicaDraft {
         }
         switch (request.kind()) {
             case ADD_IN_SYNC -> {
-                if (has(node) && !inSync.contains(node)) {
+                // A lost leader would be replaced in the same step, by a replica that no version has shown in sync.
+                if (has(node) && !inSync.contains(node) && reachesMinimum(leader.node())) {
                     inSync.add(node);
                 }
             }

@@ -60,7 +60,7 @@ final class Serving {
         if (set == null) {
             boolean restartedAlone =
                     next.epoch() == next.restartEpoch() || !next.leader().equals(shared.node.incarnation());
-            seen = restartedAlone ? null : next.seen();
+            seen = restartedAlone && next.minimum() == 1 ? null : next.seen();
         }
         set = next;
         if (queue != null && isRunning()) {
