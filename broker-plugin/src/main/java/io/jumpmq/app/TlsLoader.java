@@ -30,13 +30,14 @@ final class TlsLoader {
     static Tls load(Settings settings, List<Option<String>> files, TlsTuning tuning, ClientCertificate clients) {
         try {
             return new TlsSettings(
-                    Path.of(settings.get(files.get(0))),
-                    Path.of(settings.get(files.get(1))),
-                    settings.find(tuning.password()).orElse(""),
-                    settings.find(files.get(2)).map(Path::of).orElse(null),
-                    clients,
-                    suites(settings, tuning),
-                    settings.get(tuning.depth())).load();
+                            Path.of(settings.get(files.get(0))),
+                            Path.of(settings.get(files.get(1))),
+                            settings.find(tuning.password()).orElse(""),
+                            settings.find(files.get(2)).map(Path::of).orElse(null),
+                            clients,
+                            suites(settings, tuning),
+                            settings.get(tuning.depth()))
+                    .load();
         } catch (FileSystemException e) {
             String keys = files.stream()
                     .filter(file -> settings.find(file).map(Path::of).equals(Optional.of(Path.of(e.getFile()))))

@@ -96,7 +96,14 @@ class EmbeddingTest {
     @Test
     void aBrokerNeedsNothingOfTheCommandLine() throws Exception {
         List<String> optional = optional();
-        assertThat(optional).containsExactlyInAnyOrder("logback-classic", "picocli", "amqp-client", "HdrHistogram", "nimbus-jose-jwt", "bcpkix-jdk18on");
+        assertThat(optional)
+                .containsExactlyInAnyOrder(
+                        "logback-classic",
+                        "picocli",
+                        "amqp-client",
+                        "HdrHistogram",
+                        "nimbus-jose-jwt",
+                        "bcpkix-jdk18on");
         Process application = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",

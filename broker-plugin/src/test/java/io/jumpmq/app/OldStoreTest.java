@@ -1,6 +1,5 @@
 package io.jumpmq.app;
 
-import com.fasterxml.jackson.databind.node.TextNode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -312,7 +312,10 @@ class OldStoreTest {
         if (takeMessages) {
             JsonNode messages = Contents.takeMessages(Endpoint.of(nodes.get(0)));
             boolean isReplicated = nodes.size() > 1;
-            assertContains(comparable(messages, isReplicated), comparable(expected.path("messages"), isReplicated), "messages");
+            assertContains(
+                    comparable(messages, isReplicated),
+                    comparable(expected.path("messages"), isReplicated),
+                    "messages");
         }
     }
 
@@ -325,7 +328,9 @@ class OldStoreTest {
         List<JsonNode> quorum = messages.required("quorum")
                 .valueStream()
                 .sorted(Comparator.comparing(message -> !message.asText().contains("[a/b, e, 2, 5, ")))
-                .<JsonNode>map(message -> isReplicated ? TextNode.valueOf(message.asText().replace("| new |", "| redelivered |")) : message)
+                .<JsonNode>map(message -> isReplicated
+                        ? TextNode.valueOf(message.asText().replace("| new |", "| redelivered |"))
+                        : message)
                 .toList();
         sorted.putArray("quorum").addAll(quorum);
         return sorted;

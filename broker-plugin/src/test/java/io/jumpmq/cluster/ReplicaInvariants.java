@@ -127,7 +127,10 @@ final class ReplicaInvariants {
                 throw violation(replica, "is in sync and holds " + message + ", whose deletion was safe");
             }
             SafeCount before = safe.get(message);
-            if (before != null && before.position == stored.position() && stored.deliveryCount() < before.count && !isDamaged(replica, message)) {
+            if (before != null
+                    && before.position == stored.position()
+                    && stored.deliveryCount() < before.count
+                    && !isDamaged(replica, message)) {
                 throw violation(
                         replica, "counts " + stored.deliveryCount() + " returns of " + message + " after " + before);
             }

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.replication;
 
+import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
@@ -16,6 +17,9 @@ final class Proposals {
 
     /** The version that the last request named. */
     private long version = -1;
+
+    /** The last version for which a request timed out, and so may still be granted after a later one was refused. */
+    private long inDoubt = -1;
 
     private long retryAtMillis;
 
@@ -44,8 +48,14 @@ final class Proposals {
                     if (version == set.version()) {
                         retryAtMillis = shared.loop.nowMillis() + RETRY_MILLIS;
                     }
+                    if (outcome instanceof Outcome.Unknown || outcome instanceof Outcome.Failed) {
+                        inDoubt = Math.max(inDoubt, set.version());
+                    }
                     ReplicaSet applied = queue.replicas();
-                    if (outcome.failure() == null && applied != null && applied.version() == set.version()) {
+                    if (outcome.failure() == null
+                            && inDoubt < set.version()
+                            && applied != null
+                            && applied.version() == set.version()) {
                         refused.run();
                     }
                 });
