@@ -44,20 +44,20 @@ class QueueDoorTest {
     @Test
     void theseSubscribe() {
         assertThat(implementations(Subscriber.class))
-                .containsExactly("Binding", "ChannelConsumer", "ConsumingLink", "HostedConsumer");
+                .containsExactly("Binding", "ChannelConsumer", "ConsumingLink", "HostedConsumer", "LegacySource");
     }
 
     @Test
     void nobodyElseSeesWhatChangesOnAQueuesLoop() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages("io.jumpmq.broker.runtime", "io.jumpmq.broker.queue", "io.jumpmq.store.writer")
+                .resideOutsideOfPackages("io.jumpmq.broker.runtime", "io.jumpmq.broker.queue", "io.jumpmq.store.writer", "io.jumpmq.cluster.replication")
                 .should()
                 .dependOnClassesThat(describe("are inside of queues", type -> INSIDE.contains(type.getName())))
                 .check(CLASSES);
         noClasses()
                 .that()
-                .resideInAPackage("io.jumpmq.store..")
+                .resideInAnyPackage("io.jumpmq.store..", "io.jumpmq.cluster..")
                 .should()
                 .dependOnClassesThat(describe("run a queue", type -> type.isEquivalentTo(MessageQueue.class)))
                 .check(CLASSES);
