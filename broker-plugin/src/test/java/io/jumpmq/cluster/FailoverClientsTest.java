@@ -102,6 +102,20 @@ class FailoverClientsTest extends ReplicationScenario {
     }
 
     @Test
+    void aHandOverWaitsForDeadLettersInFlight() throws IOException {
+        start(3, Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
+        QueueHistory dead = cluster.declare(otherFollower, "dead", Map.of("x-queue-type", "quorum"));
+        publish(leader, 1);
+        QueueClient consumer = hold(leader, 1);
+        otherFollower.broker().stallDisk(1_700); // Beyond the wait for resumptions.
+        consumer.reject(consumer.held().get(0));
+        handOver(follower);
+        cluster.run(3_000);
+        long storeId = dead.set().replicaOn(otherFollower.id()).storeId();
+        assertThat(otherFollower.disks().flushed().of(storeId)).hasSize(1);
+    }
+
+    @Test
     void aHandOverMarksNoMessageAsRedelivered() throws IOException {
         start(3);
         List<String> names = publish(leader, 4);

@@ -35,6 +35,12 @@ public interface QueueLeader extends LeaderPort, LogListener {
      */
     boolean mayBeDeleted();
 
+    /**
+     * Sends no more dead letters for a moment, and returns whether all earlier ones are answered. The next leader would send an
+     * unanswered one again.
+     */
+    boolean pauseDeadLetters();
+
     /** Reads the queue's log: {@link MessageLog#read}. */
     void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver);
 

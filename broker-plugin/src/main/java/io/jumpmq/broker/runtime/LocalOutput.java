@@ -1,5 +1,6 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.DeadLetter;
@@ -16,14 +17,21 @@ import org.jspecify.annotations.Nullable;
 
 /** Connects a queue's core to its node: dead letters, memory, counters and deletion. On the queue's loop. */
 final class LocalOutput implements QueueOutput {
+    private static final long PAUSE_MILLIS = 500;
+
     private final QueueContext context;
     private final QueueRecord queue;
     private final Loop loop;
     private final QueueMailbox mailbox;
     private final QueueMemory memory;
     private final DeadLetterPublisher deadLetters;
+    private final Runnable onCredit;
     private final MessageQueue core;
     private final QueueDeletion deletion;
+
+    // Dead letters in flight, and the pauses that keep more from being sent.
+    private int unanswered;
+    private int pauses;
 
     /**
      * Creates the core, too. Its {@code x-expires} counts from the update with which it starts.
@@ -43,6 +51,7 @@ final class LocalOutput implements QueueOutput {
         this.loop = loop;
         this.mailbox = mailbox;
         this.memory = memory;
+        this.onCredit = onCredit;
         this.deadLetters = new DeadLetterPublisher(context, queue, loop, this::answered, onCredit);
         this.core = new MessageQueue(queue.name(), queue.settings(), this, log, 0);
         this.deletion = new QueueDeletion(context, queue, loop, mailbox, core);
@@ -60,12 +69,14 @@ final class LocalOutput implements QueueOutput {
     public void deadLetter(QueueEntry entry, DeathReason reason) {
         String exchange = String.valueOf(core.settings().deadLetterExchange());
         DeadLetter letter = DeadLetter.of(entry, reason, queue.name(), core.settings(), loop.wallMillis());
+        unanswered++;
         deadLetters.send(entry, letter, exchange);
     }
 
     /** Takes the outcome of a dead letter, in a call of its own: the core may be at work. */
     private void answered(QueueEntry entry, @Nullable DropReason failure) {
         mailbox.send(loop, () -> {
+            unanswered--;
             boolean atLeastOnce = core.settings().deadLettersAtLeastOnce();
             if (failure != null
                     && (atLeastOnce || (failure == DropReason.DEAD_LETTER_UNREACHABLE && deletion.isOpen()))) {
@@ -84,7 +95,17 @@ final class LocalOutput implements QueueOutput {
 
     @Override
     public boolean hasDeadLetterCredit() {
-        return deadLetters.hasCredit();
+        return pauses == 0 && deadLetters.hasCredit();
+    }
+
+    /** See {@link QueueLeader#pauseDeadLetters}. */
+    boolean pauseDeadLetters() {
+        pauses++;
+        loop.schedule(() -> {
+            pauses--;
+            onCredit.run();
+        }, PAUSE_MILLIS);
+        return unanswered == 0;
     }
 
     @Override

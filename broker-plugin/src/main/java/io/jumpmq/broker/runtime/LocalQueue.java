@@ -43,6 +43,7 @@ final class LocalQueue implements QueueLeader {
     private final WriteBehindLog log;
     private final QueueMailbox mailbox;
     private final QueueMemory memory;
+    private final LocalOutput output;
     private final MessageQueue core;
     private final QueueDeletion deletion;
     private final QueueAlarm alarm;
@@ -66,7 +67,7 @@ final class LocalQueue implements QueueLeader {
         this.log = new WriteBehindLog(open.apply(this), context.queues().writeBehind(loop));
         this.mailbox = new QueueMailbox(loop, context.memory(), this::afterWork);
         this.memory = new QueueMemory(context.memory(), this::wake);
-        LocalOutput output = new LocalOutput(context, queue, loop, mailbox, memory, log, this::wake);
+        this.output = new LocalOutput(context, queue, loop, mailbox, memory, log, this::wake);
         this.core = output.core();
         this.deletion = output.deletion();
         this.alarm = new QueueAlarm(loop, mailbox, core);
@@ -121,6 +122,11 @@ final class LocalQueue implements QueueLeader {
     @Override
     public boolean mayBeDeleted() {
         return !deletion.isOpen();
+    }
+
+    @Override
+    public boolean pauseDeadLetters() {
+        return output.pauseDeadLetters();
     }
 
     @Override

@@ -14,6 +14,9 @@ final class HandOver {
     /** If the records are not safe after this long, the queue runs again and tries later. */
     private static final long TIMEOUT_MILLIS = 2_000;
 
+    /** A hand-over waits this long for dead letters in flight; their target may be down. */
+    private static final long DEAD_LETTER_MILLIS = 1_000;
+
     private static final long RETRY_MILLIS = 5_000;
 
     /** A leader is slow when a record that a follower has flushed is this old. */
@@ -41,6 +44,9 @@ final class HandOver {
     private @Nullable Attempt attempt;
     private long retryAtMillis;
 
+    /** Since when the next attempt has waited for dead letters; 0: it does not. */
+    private long waitsSinceMillis;
+
     HandOver(ReplicaLoop shared, Leadership leadership, Serving serving) {
         this.shared = shared;
         this.leadership = leadership;
@@ -52,6 +58,8 @@ final class HandOver {
             proceed(set, attempt);
         } else if (isReady(set, set.successor())) {
             begin(Objects.requireNonNull(set.successor()));
+        } else {
+            waitsSinceMillis = 0;
         }
         if (attempt == null && leadership.isQuorum()) {
             leaveIfSlow(set);
@@ -74,6 +82,11 @@ final class HandOver {
                 || shared.node.commands().isCutOff()) {
             return;
         }
+        waitsSinceMillis = waitsSinceMillis == 0 ? now : waitsSinceMillis;
+        if (!serving.pauseDeadLetters() && now - waitsSinceMillis < DEAD_LETTER_MILLIS) {
+            return;
+        }
+        waitsSinceMillis = 0;
         Attempt begun = new Attempt(successor, serving.resign(), now + TIMEOUT_MILLIS);
         attempt = begun;
         leadership.safety().whenSafe(() -> {

@@ -149,6 +149,11 @@ final class Serving {
         return haveOriginsResumed;
     }
 
+    /** See {@link QueueLeader#pauseDeadLetters}. */
+    boolean pauseDeadLetters() {
+        return Objects.requireNonNull(queue).pauseDeadLetters();
+    }
+
     /** Stops the queue for a hand-over, and returns the position up to which it may have delivered. Confirms still follow. */
     long resign() {
         hasResigned = true;
