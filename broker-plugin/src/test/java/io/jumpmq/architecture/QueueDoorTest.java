@@ -51,7 +51,11 @@ class QueueDoorTest {
     void nobodyElseSeesWhatChangesOnAQueuesLoop() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages("io.jumpmq.broker.runtime", "io.jumpmq.broker.queue", "io.jumpmq.store.writer", "io.jumpmq.cluster.replication")
+                .resideOutsideOfPackages(
+                        "io.jumpmq.broker.runtime",
+                        "io.jumpmq.broker.queue",
+                        "io.jumpmq.store.writer",
+                        "io.jumpmq.cluster.replication")
                 .should()
                 .dependOnClassesThat(describe("are inside of queues", type -> INSIDE.contains(type.getName())))
                 .check(CLASSES);

@@ -40,7 +40,7 @@ final class ReplicaOperations {
                 .count();
         if (set.inSync().contains(node) && staying < needed) {
             throw refused("without " + name(node) + ", " + queue + " would have " + staying
-                    + " replicas online and in sync, and it needs " + needed
+                    + (staying == 1 ? " replica" : " replicas") + " online and in sync, and it needs " + needed
                     + ": add a replica, or wait until the others are in sync");
         }
         return edit(queue, set, draft -> draft.shrink(node));

@@ -9,6 +9,8 @@ public final class QueueUnreachableException extends AmqpException {
 
     /** @param queue as people call it */
     public QueueUnreachableException(Object queue) {
-        super(ReplyCode.NOT_FOUND, queue + " cannot be reached: its home node does not answer");
+        super(
+                ReplyCode.NOT_FOUND,
+                queue + " cannot be reached: its home node does not answer, or most of its replicas are down");
     }
 }

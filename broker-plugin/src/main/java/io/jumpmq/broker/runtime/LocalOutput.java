@@ -1,6 +1,5 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.DeadLetter;
@@ -8,6 +7,7 @@ import io.jumpmq.broker.queue.DeathReason;
 import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.QueueEntry;
+import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueueOutput;
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.UnusedReason;
@@ -101,10 +101,12 @@ final class LocalOutput implements QueueOutput {
     /** See {@link QueueLeader#pauseDeadLetters}. */
     boolean pauseDeadLetters() {
         pauses++;
-        loop.schedule(() -> {
-            pauses--;
-            onCredit.run();
-        }, PAUSE_MILLIS);
+        loop.schedule(
+                () -> {
+                    pauses--;
+                    onCredit.run();
+                },
+                PAUSE_MILLIS);
         return unanswered == 0;
     }
 

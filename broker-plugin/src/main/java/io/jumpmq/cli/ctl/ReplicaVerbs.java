@@ -287,9 +287,8 @@ final class ReplicaVerbs {
         Console console = command.console();
         JsonNode preview = command.client().post(path + "?preview=true", body);
         command.print(preview, Rows.cell(preview.path("warning")) + "\n");
-        if (!command.yes && !(console.interactive() && console.confirms("Force the leader and accept this loss?"))) {
-            throw new CtlException(
-                    CtlException.USAGE, "Nothing was changed. Use --yes to force the leader and accept this loss.");
+        if (!command.yes && !(console.interactive() && console.confirms("Force the leader?"))) {
+            throw new CtlException(CtlException.USAGE, "Nothing was changed. Use --yes to force the leader.");
         }
         command.client().post(path, body);
         command.banner("Node " + arguments.get(1) + " now leads queue " + arguments.get(0) + ".");

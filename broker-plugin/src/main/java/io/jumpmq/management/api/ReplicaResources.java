@@ -129,6 +129,8 @@ final class ReplicaResources {
                     + String.join(", ", health.names(set.nodes().stream())));
         } else if (!health.isBelowMinimum(queue)) {
             throw refused(queue + " has enough replicas online and in sync: use 'jumpmq queues transfer_leadership'");
+        } else if (!node.broker().catalog().cluster().availability().isUp(target)) {
+            throw refused("node '" + name + "' is down: start it, or choose another node");
         }
         String replica = "The replica of " + queue + " on " + name;
         if (set.inSync().contains(target)) {

@@ -252,7 +252,7 @@ class ReplicaDecisionsTest {
     void aReplicaIsNotRemovedIfTooFewWouldStayInSync() {
         cluster.ask("q", REMOVE_IN_SYNC, 3);
         assertThatThrownBy(() -> cluster.run(new Command.RemoveReplica(V, "q", node(2))))
-                .hasMessageContaining("would have 1 replicas online and in sync, and it needs 2");
+                .hasMessageContaining("would have 1 replica online and in sync, and it needs 2");
         cluster.run(new Command.RemoveReplica(V, "q", node(3)));
         assertThat(cluster.catalog.replicas().belowTarget(node(1))).isEmpty();
         cluster.run(new Command.RemoveReplica(V, "q", node(2)));

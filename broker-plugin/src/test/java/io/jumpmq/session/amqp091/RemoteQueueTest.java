@@ -303,7 +303,7 @@ class RemoteQueueTest {
         play("> 1 " + question);
         nodes.cut();
         play("< 1 channel.close reply-code=404 reply-text=\"NOT_FOUND - queue 'far' in vhost '/' cannot be reached: its"
-                + " home node does not answer\"");
+                + " home node does not answer, or most of its replicas are down\"");
         play("""
                 > 1 channel.close-ok
                 > 2 channel.open
