@@ -1090,7 +1090,12 @@ class ManagementApiTest {
         String node = api.get("overview").expect(200).json().path("node").asText();
         JsonNode document = api.get("queues/%2f/" + queue).expect(200).json();
         assertThat(document.path("leader").asText()).isEqualTo(node);
-        String[] nodes = api.get("nodes").expect(200).json().valueStream().map(one -> one.path("name").asText()).toArray(String[]::new);
+        String[] nodes = api.get("nodes")
+                .expect(200)
+                .json()
+                .valueStream()
+                .map(one -> one.path("name").asText())
+                .toArray(String[]::new);
         assertThat(document.path("members")).map(JsonNode::asText).containsExactlyInAnyOrder(nodes);
         assertThat(document.path("online")).map(JsonNode::asText).containsExactlyInAnyOrder(nodes);
     }
