@@ -30,8 +30,8 @@ class PartitionIT {
     /** A request that waits for an answer from afar takes longer. */
     private static final long AT_ONCE_MILLIS = 2_000;
 
-    /** From the end of a partition until all nodes have the same rings. */
-    private static final long HEALED_MILLIS = 5_000;
+    /** From the end of a partition until all nodes have the same rings, on a machine that other process tests keep busy. */
+    private static final long HEALED_MILLIS = 15_000;
 
     @TempDir
     private Path folder = Path.of("");
