@@ -2,7 +2,6 @@ package io.jumpmq.ring;
 
 import com.dynatrace.hash4j.hashing.Hashing;
 import io.jumpmq.ring.hash.HashAlgorithm;
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -32,7 +31,7 @@ public final class RingSnapshot {
     private RingSnapshot() {}
 
     public static <D> byte[] encode(RingState<D> state, DestinationCodec<D> codec) {
-        Writer writer = new Writer();
+        SnapshotWriter writer = new SnapshotWriter();
         writer.writeBytes(MAGIC);
         writer.write(VERSION);
         writer.writeLong(state.epoch());
@@ -47,16 +46,16 @@ public final class RingSnapshot {
      * route every key alike if their digests are equal; they do not if the digests differ (but for one chance in 2⁶⁴).
      */
     public static <D> long digest(RingState<D> state, DestinationCodec<D> codec) {
-        Writer writer = new Writer();
+        SnapshotWriter writer = new SnapshotWriter();
         writeRouting(state, codec, writer);
         byte[] bytes = writer.toByteArray();
         return hash(bytes, 0, bytes.length);
     }
 
-    private static <D> void writeRouting(RingState<D> state, DestinationCodec<D> codec, Writer writer) {
+    private static <D> void writeRouting(RingState<D> state, DestinationCodec<D> codec, SnapshotWriter writer) {
         writer.writeBlock(state.algorithm().toString().getBytes(StandardCharsets.UTF_8));
         Map<D, Integer> owners = new LinkedHashMap<>();
-        Writer runs = new Writer();
+        SnapshotWriter runs = new SnapshotWriter();
         int[] count = new int[1];
         state.forEachRun((destination, length) -> {
             int owner = owners.computeIfAbsent(destination, unused -> owners.size());
@@ -76,7 +75,7 @@ public final class RingSnapshot {
      * @throws RingFormatException when the bytes are not what {@link #encode} writes
      */
     public static <D> RingState<D> decode(byte[] bytes, DestinationCodec<D> codec) {
-        Reader reader = new Reader(bytes);
+        SnapshotReader reader = new SnapshotReader(bytes);
         if (!Arrays.equals(reader.take(MAGIC.length), MAGIC)) {
             throw new RingFormatException(0, "missing 'JRNG' header");
         }
@@ -86,29 +85,21 @@ public final class RingSnapshot {
                     MAGIC.length, "unsupported version " + version + " (expected " + VERSION + ")");
         }
         int checkOffset = bytes.length - Long.BYTES;
-        if (checkOffset < ALGORITHM_OFFSET || hash(bytes, 0, checkOffset) != Reader.longAt(bytes, checkOffset)) {
+        if (checkOffset < ALGORITHM_OFFSET
+                || hash(bytes, 0, checkOffset) != SnapshotReader.longAt(bytes, checkOffset)) {
             throw new RingFormatException(Math.max(checkOffset, 0), "checksum mismatch (corrupt or truncated)");
         }
-        reader.limit = checkOffset;
-        long epoch = Reader.longAt(bytes, reader.at);
-        if (epoch < 0) {
-            throw new RingFormatException(reader.at, "negative epoch " + epoch);
-        }
-        if (epoch > Ring.MAX_EPOCH) {
-            throw new RingFormatException(reader.at, "epoch " + epoch + " exceeds the limit");
-        }
-        reader.at += Long.BYTES;
+        reader.endAt(checkOffset);
+        long epoch = reader.takeEpoch();
         HashAlgorithm algorithm = readAlgorithm(reader);
         Object[] owners = readOwners(reader, codec);
         Buckets<D> buckets = readRuns(reader, owners);
-        if (reader.at != checkOffset) {
-            throw new RingFormatException(reader.at, (checkOffset - reader.at) + " trailing bytes");
-        }
+        reader.requireEnd();
         return new RingState<>(algorithm, epoch, buckets);
     }
 
-    private static HashAlgorithm readAlgorithm(Reader reader) {
-        int offset = reader.at;
+    private static HashAlgorithm readAlgorithm(SnapshotReader reader) {
+        int offset = reader.offset();
         try {
             return HashAlgorithm.named(new String(reader.takeBlock(), StandardCharsets.UTF_8));
         } catch (IllegalArgumentException e) {
@@ -116,16 +107,16 @@ public final class RingSnapshot {
         }
     }
 
-    private static <D> Object[] readOwners(Reader reader, DestinationCodec<D> codec) {
-        int countOffset = reader.at;
+    private static <D> Object[] readOwners(SnapshotReader reader, DestinationCodec<D> codec) {
+        int countOffset = reader.offset();
         int count = reader.takeVarint();
-        if (count > reader.limit - reader.at) {
+        if (count > reader.remaining()) {
             throw new RingFormatException(
-                    countOffset, count + " owners cannot fit in " + (reader.limit - reader.at) + " bytes");
+                    countOffset, count + " owners cannot fit in " + reader.remaining() + " bytes");
         }
         Map<D, Integer> owners = new LinkedHashMap<>();
         for (int i = 0; i < count; i++) {
-            int offset = reader.at;
+            int offset = reader.offset();
             try {
                 if (owners.put(codec.decode(reader.takeBlock()), i) != null) {
                     throw new RingFormatException(offset, "duplicate owner");
@@ -138,14 +129,14 @@ public final class RingSnapshot {
     }
 
     @SuppressWarnings("unchecked") // The owners come from a codec for D.
-    private static <D> Buckets<D> readRuns(Reader reader, Object[] owners) {
+    private static <D> Buckets<D> readRuns(SnapshotReader reader, Object[] owners) {
         Buckets.Edit<D> edit = Buckets.<D>none().edit();
         int[] weights = new int[owners.length];
         int runs = reader.takeVarint();
         int named = 0;
         int previous = -1;
         for (int i = 0; i < runs; i++) {
-            int offset = reader.at;
+            int offset = reader.offset();
             int owner = reader.takeVarint();
             int length = reader.takeVarint();
             if (owner >= owners.length || owner > named || owner == previous) {
@@ -163,82 +154,12 @@ public final class RingSnapshot {
             previous = owner;
         }
         if (named != owners.length) {
-            throw new RingFormatException(reader.at, (owners.length - named) + " owners without buckets");
+            throw new RingFormatException(reader.offset(), (owners.length - named) + " owners without buckets");
         }
         return edit.done();
     }
 
     private static long hash(byte[] bytes, int offset, int length) {
         return Hashing.xxh3_64().hashBytesToLong(bytes, offset, length);
-    }
-
-    private static final class Writer extends ByteArrayOutputStream {
-        void writeLong(long value) {
-            for (int shift = Long.SIZE - Byte.SIZE; shift >= 0; shift -= Byte.SIZE) {
-                write((int) (value >>> shift));
-            }
-        }
-
-        void writeVarint(int value) {
-            int rest = value;
-            while (rest >= 0x80) {
-                write((rest & 0x7f) | 0x80);
-                rest >>>= 7;
-            }
-            write(rest);
-        }
-
-        void writeBlock(byte[] bytes) {
-            writeVarint(bytes.length);
-            writeBytes(bytes);
-        }
-    }
-
-    private static final class Reader {
-        private final byte[] bytes;
-        private int at;
-        private int limit;
-
-        Reader(byte[] bytes) {
-            this.bytes = bytes;
-            this.limit = bytes.length;
-        }
-
-        byte[] take(int length) {
-            if (length > limit - at) {
-                throw new RingFormatException(
-                        at, "length " + length + " exceeds the " + (limit - at) + " bytes remaining");
-            }
-            at += length;
-            return Arrays.copyOfRange(bytes, at - length, at);
-        }
-
-        byte[] takeBlock() {
-            return take(takeVarint());
-        }
-
-        int takeVarint() {
-            int offset = at;
-            long value = 0;
-            for (int shift = 0; shift < 35; shift += 7) {
-                byte next = take(1)[0];
-                value |= (long) (next & 0x7f) << shift;
-                if (next >= 0) {
-                    if (value > Integer.MAX_VALUE || (next == 0 && shift > 0)) {
-                        break;
-                    }
-                    return (int) value;
-                }
-            }
-            throw new RingFormatException(offset, "varint too large or not minimally encoded");
-        }
-
-        static long longAt(byte[] bytes, int offset) {
-            long value = 0;
-            for (int i = 0; i < Long.BYTES; i++) {
-                value = (value << Byte.SIZE) | (bytes[offset + i] & 0xff);
-            }
-            return value;
-        }
     }
 }
