@@ -1,5 +1,6 @@
 package io.jumpmq.cluster;
 
+import java.util.concurrent.CompletableFuture;
 import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,6 +36,74 @@ class ReplicationFailuresTest extends ReplicationScenario {
             assertThat(millisUntil("its return", () -> isInSync(follower)))
                     .isBetween(probation - 500, probation + 2_000);
         }
+    }
+
+    @Test
+    void aLeaderDoesNotCountItsOwnPauseAgainstAFollower() throws IOException {
+        start(3);
+        long version = queue.version();
+        faults.stallDisk(follower);
+        QueueClient publisher = send(leader);
+        cluster.run(160);
+        pauseLeader();
+        cluster.run(160);
+        faults.healDisk(follower);
+        awaitConfirms(publisher);
+        assertThat(queue.version()).isEqualTo(version);
+    }
+
+    @Test
+    void aFollowerThatIsHardlySlowerThanTheOthersStaysInSync() throws IOException {
+        start(3);
+        long version = queue.version();
+        cluster.nodes().forEach(faults::stallDisk);
+        QueueClient publisher = send(leader);
+        cluster.run(1_000);
+        List.of(leader, otherFollower).forEach(faults::healDisk);
+        cluster.run(300);
+        faults.healDisk(follower);
+        awaitConfirms(publisher);
+        assertThat(queue.version()).isEqualTo(version);
+    }
+
+    @Test
+    void pausesOfTheLeaderDoNotProlongAProbation() throws IOException {
+        start(3);
+        dropBehind(follower);
+        faults.healDisk(follower);
+        cluster.run(500);
+        for (int i = 0; i < 6; i++) {
+            faults.stallDisk(follower);
+            send(leader);
+            cluster.run(60);
+            pauseLeader();
+            cluster.run(60);
+            faults.healDisk(follower);
+            cluster.run(200);
+        }
+        assertThat(isInSync(follower)).isTrue();
+    }
+
+    @Test
+    void aPauseOfADrainedLeaderDoesNotCostItItsSuccessor() throws IOException {
+        start(3);
+        faults.stallDisk(follower);
+        leader.drain(true);
+        CompletableFuture<Boolean> drained = leader.clusterNode().awaitHandOver(10_000);
+        cluster.await("a successor", () -> follower.id().equals(queue.set().successor()));
+        cluster.run(100);
+        pauseLeader();
+        cluster.run(100);
+        faults.healDisk(follower);
+        cluster.await("the drain", 1_000, drained::isDone);
+        assertThat(drained).isCompletedWithValue(true);
+    }
+
+    /** For less than it takes to be replaced. */
+    private void pauseLeader() {
+        faults.pause(leader);
+        cluster.run(800);
+        faults.resume(leader);
     }
 
     @Test

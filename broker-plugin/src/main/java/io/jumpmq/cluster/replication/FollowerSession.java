@@ -41,6 +41,11 @@ final class FollowerSession {
 
     private long lastMark;
 
+    /** A mark that the majority had flushed at a time. It stays until this follower has flushed it too. */
+    private long majorityMark;
+
+    private long majorityMillis;
+
     // For operators; any thread may read.
     private long flushedBytes;
     private long behindSinceNanos = NOT_BEHIND;
@@ -92,8 +97,18 @@ final class FollowerSession {
         return lane.isBacklogged();
     }
 
+    /** Notes the last mark that the majority has flushed, and returns for how long this follower has been behind the majority. */
+    long trail(long mark) {
+        long now = shared.runningMillis();
+        if (flushed >= majorityMark) {
+            majorityMark = mark;
+            majorityMillis = now;
+        }
+        return now - majorityMillis;
+    }
+
     /** The age of the oldest mark that it has not flushed; 0: there is none. */
-    long lagMillis() {
+    private long lagMillis() {
         long since = behindSinceNanos;
         return since == NOT_BEHIND ? 0 : (shared.loop.nanoTime() - since) / 1_000_000;
     }
@@ -133,6 +148,7 @@ final class FollowerSession {
     void disconnected() {
         id = 0;
         flushed = 0;
+ majorityMark = 0;
         catchUp = null;
         state = ReplicationStatus.State.DISCONNECTED;
         leadership.healing().disconnected(this);

@@ -87,7 +87,7 @@ final class HandOver {
             return;
         }
         waitsSinceMillis = 0;
-        Attempt begun = new Attempt(successor, serving.resign(), now + TIMEOUT_MILLIS);
+        Attempt begun = new Attempt(successor, serving.resign(), shared.runningMillis() + TIMEOUT_MILLIS);
         attempt = begun;
         leadership.safety().whenSafe(() -> {
             begun.isSafe = true;
@@ -102,7 +102,7 @@ final class HandOver {
         if (current.proposedFor == set.version() || (isWanted && current.isSafe)) {
             current.proposedFor = set.version();
             leadership.proposals().propose(set, Kind.HAND_OVER, current.successor, current.seen, () -> abort(current));
-        } else if (!isWanted || shared.loop.nowMillis() >= current.deadlineMillis) {
+        } else if (!isWanted || shared.runningMillis() >= current.deadlineMillis) {
             abort(current);
         }
     }
@@ -119,7 +119,7 @@ final class HandOver {
         Safety.Mark oldest = leadership.safety().oldestUnsafe();
         if (oldest == null
                 || leadership.safety().flushedHere() >= oldest.number()
-                || shared.loop.nowMillis() - oldest.millis() < SLOW_MILLIS) {
+                || shared.runningMillis() - oldest.millis() < SLOW_MILLIS) {
             return;
         }
         for (FollowerSession follower : leadership.sessions()) {

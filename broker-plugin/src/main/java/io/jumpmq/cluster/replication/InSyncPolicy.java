@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.replication;
 
+
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.flow.Congestion;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides which followers a leader waits for, and asks the catalog to add them to the in-sync set or to remove them. */
 final class InSyncPolicy {
-    /** A follower is slow when a record that enough others have flushed is this old. */
+    /** A follower is slow when it has not flushed a record this long after the majority, not counting pauses of the leader. */
     private static final long SLOW_MILLIS = 500;
 
     /** A follower that was removed for being slow must keep up for this long. The time doubles with each repeat. */
@@ -79,12 +80,12 @@ final class InSyncPolicy {
 
     void review(ReplicaSet set) {
         int healthy = healthy(set);
+        long majorityMark = majorityMark(set);
         for (FollowerSession follower : leadership.sessions()) {
+            boolean fails = follower.trail(majorityMark) >= SLOW_MILLIS || isGone(follower);
             if (!set.inSync().contains(follower.node())) {
-                reviewOutOfSync(set, follower, healthy < set.minimum());
-            } else if (!isHealthy(follower)
-                    && healthy >= set.minimum()
-                    && (isGone(follower) || isOvertaken(set, follower))) {
+                reviewOutOfSync(set, follower, follower.isFollowing() && !fails, healthy < set.minimum());
+            } else if (fails && !isHealthy(follower) && healthy >= set.minimum()) {
                 // Rule 5: enough stay. Rule 4: the follower is awaited until the catalog has removed it.
                 removedAsSlow = isGone(follower) || !follower.isFollowing() ? removedAsSlow : follower.node();
                 leadership.proposals().propose(set, Kind.REMOVE_IN_SYNC, follower.node());
@@ -93,8 +94,7 @@ final class InSyncPolicy {
     }
 
     /** Rule 4: the leader first waits for the follower, and proposes it once it has flushed all that is safe. */
-    private void reviewOutOfSync(ReplicaSet set, FollowerSession follower, boolean isNeeded) {
-        boolean keepsUp = follower.isFollowing() && !isGone(follower) && follower.lagMillis() < SLOW_MILLIS;
+    private void reviewOutOfSync(ReplicaSet set, FollowerSession follower, boolean keepsUp, boolean isNeeded) {
         if (!proposed.contains(follower.node())) {
             follower.await((!isOnProbation(follower, keepsUp) || isNeeded) && keepsUp);
         }
@@ -138,26 +138,30 @@ final class InSyncPolicy {
     }
 
     private boolean isHealthy(FollowerSession follower) {
-        return !isGone(follower) && !isSlow(follower);
+        return !isGone(follower) && !isOverdue(follower);
     }
 
     private static boolean isGone(FollowerSession follower) {
         return follower.lane().isDown() || follower.lane().isFull();
     }
 
-    private boolean isSlow(FollowerSession follower) {
+    private boolean isOverdue(FollowerSession follower) {
         Safety.Mark oldest = leadership.safety().oldestUnsafe();
         return oldest != null
                 && follower.flushed() < oldest.number()
-                && shared.loop.nowMillis() - oldest.millis() >= SLOW_MILLIS;
+                && shared.runningMillis() - oldest.millis() >= SLOW_MILLIS;
     }
 
-    /** Whether the oldest unsafe record would be safe without the slow followers. If not, removing one gains nothing. */
-    private boolean isOvertaken(ReplicaSet set, FollowerSession follower) {
-        Safety.Mark oldest = leadership.safety().oldestUnsafe();
-        return oldest != null
-                && leadership.safety().flushedHere() >= oldest.number()
-                && 1 + count(set, other -> other != follower && other.flushed() >= oldest.number()) >= set.minimum();
+    /** The last mark that would be safe without the slowest followers. */
+    private long majorityMark(ReplicaSet set) {
+        long byFollowers = set.minimum() == 1 ? Long.MAX_VALUE : 0;
+        for (FollowerSession follower : leadership.sessions()) {
+            long mark = follower.flushed();
+            if (mark > byFollowers && 1 + count(set, other -> other.flushed() >= mark) >= set.minimum()) {
+                byFollowers = mark;
+            }
+        }
+        return Math.min(byFollowers, leadership.safety().flushedHere());
     }
 
     private int count(ReplicaSet set, Predicate<FollowerSession> condition) {

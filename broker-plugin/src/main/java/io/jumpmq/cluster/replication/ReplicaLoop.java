@@ -25,6 +25,10 @@ final class ReplicaLoop {
     private static final long LOG_MILLIS = 10_000;
     private static final long REVIEW_MILLIS = 100;
     private static final int REVIEWS_PER_MILLI = 5;
+
+    /** A review that is later than this shows that the loop itself was paused. */
+    private static final long LATE_MILLIS = 50;
+
     private static final long SWEEP_MILLIS = 600_000;
 
     /** The most requests in one catalog command. */
@@ -57,6 +61,8 @@ final class ReplicaLoop {
     private List<Runnable> reviews = new ArrayList<>();
     private long reviewDelayMillis = REVIEW_MILLIS;
     private boolean isSweeping;
+ private long runningMillis;
+ private long clockReadMillis;
 
     ReplicaLoop(
             QueueContext node,
@@ -153,6 +159,17 @@ final class ReplicaLoop {
         reviewDelayMillis = REVIEW_MILLIS + due.size() / REVIEWS_PER_MILLI;
         due.forEach(Runnable::run);
         reviewDelayMillis = reviews.isEmpty() ? REVIEW_MILLIS : reviewDelayMillis;
+    }
+
+    /**
+     * A clock that stands still while this loop is paused or starved, for judging other replicas: their answers may be waiting unread.
+     * It keeps pace with real time only while each review reads it.
+     */
+    long runningMillis() {
+        long now = loop.nowMillis();
+        runningMillis += Math.min(now - clockReadMillis, reviewDelayMillis + LATE_MILLIS);
+        clockReadMillis = now;
+        return runningMillis;
     }
 
     /** A slow node falls out of sync for thousands of queues at once, so only the first is logged. */

@@ -16,6 +16,7 @@ final class Safety {
      *
      * @param position of the last persistent message so far
      * @param bytes the size of all messages so far
+     * @param millis by {@link ReplicaLoop#runningMillis}
      */
     record Mark(long number, long position, long bytes, long millis, long nanos, List<Runnable> waiting) {}
 
@@ -72,7 +73,7 @@ final class Safety {
     /** Ends this turn's records, on all replicas. */
     Mark mark(long nanos) {
         isMarkDue = false;
-        Mark mark = new Mark(++lastMark, position, bytes, shared.loop.nowMillis(), nanos, waiting);
+        Mark mark = new Mark(++lastMark, position, bytes, shared.runningMillis(), nanos, waiting);
         waiting = List.of();
         unsafe.add(mark);
         for (FollowerSession follower : leadership.sessions()) {
