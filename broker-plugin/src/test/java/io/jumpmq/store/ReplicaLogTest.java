@@ -1,5 +1,7 @@
 package io.jumpmq.store;
 
+import java.util.HashSet;
+import java.util.Set;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -154,6 +156,44 @@ class ReplicaLogTest {
             assertThat(history.states.subList(history.safe, history.states.size()))
                     .as("seed %d", seed)
                     .contains(replica.afterPowerLoss(history.random).contents());
+        }
+    }
+
+    /** A new leader takes a gap below a stamp for an acknowledged message, so only a deletion may leave one. */
+    @Test
+    void deletionsThatOvertakeWaitingMessagesLoseNoneAndBringNoneBack() throws IOException {
+        for (long seed = 0; seed < 20; seed++) {
+            History history = new History(seed);
+            SteppedReplica replica = new SteppedReplica();
+            NavigableMap<Long, Stored> live = history.now;
+            Set<Long> safelyDeleted = new HashSet<>();
+            List<Long> deleted = new ArrayList<>();
+            long[] safe = {-1};
+            for (long position = 0, end = 50L + history.random.nextInt(200); position < end; position++) {
+                if (history.random.nextInt(40) == 0) {
+                    replica.disk.room(history.random.nextInt(3) > 0 ? 0 : UNLIMITED);
+                }
+                Stored message = history.any(position);
+                live.put(position, message);
+                replica.call(log -> log.put(message));
+                long acknowledged = position - history.random.nextInt(20);
+                if (live.remove(acknowledged) != null) {
+                    deleted.add(acknowledged);
+                    replica.call(log -> log.delete(acknowledged));
+                }
+                int deletions = deleted.size();
+                replica.call(log -> log.whenSafe(() -> {
+                    safe[0] = message.position();
+                    safelyDeleted.addAll(deleted.subList(0, deletions));
+                }));
+                replica.step();
+            }
+            NavigableMap<Long, String> found = replica.afterPowerLoss(history.random).contents();
+            long last = Math.max(safe[0], found.isEmpty() ? -1 : found.lastKey());
+            assertThat(found.keySet())
+                    .as("seed %d", seed)
+                    .containsAll(live.headMap(last, true).keySet())
+                    .noneMatch(safelyDeleted::contains);
         }
     }
 
