@@ -29,6 +29,41 @@ class FailoverClientsTest extends ReplicationScenario {
     }
 
     @Test
+    void aResendAfterAPauseDoesNotMakeTheNewLeaderReadTheBacklog() throws IOException {
+        start(3);
+        QueueClient rare = cluster.connect(otherFollower, queue);
+        rare.publish(1);
+        awaitConfirms(rare);
+        cluster.run(300);
+        publish(leader, 200);
+        cluster.run(1_500);
+        faults.pause(leader);
+        rare.publish(1);
+        awaitConfirms(rare);
+        assertThat(cluster.leader(queue)).isSameAs(follower);
+        assertThat(follower.store().messages().figures().messages().read()).isLessThan(200);
+    }
+
+    @Test
+    void aDeliveryThatOutlivesItsLaneAndItsLeaderCountsOnce() throws IOException {
+        start(5, Map.of("x-delivery-limit", 1));
+        publish(leader, 1);
+        ClusteredNode bystander = bystanders().get(1);
+        QueueClient consumer = hold(bystander, 1);
+        faults.cut(bystander, leader);
+        faults.breakLanes(bystander, leader);
+        cluster.run(1_500);
+        faults.crash(leader);
+        awaitFailover();
+        cluster.run(1_500);
+        consumer.requeue(consumer.held().get(0));
+        cluster.await("the redelivery", 1_000, () -> consumer.deliveries.size() == 2);
+        assertThat(stored(follower)).allMatch(message -> message.deliveryCount() <= 1);
+        consumer.ackAll();
+        cluster.run(100);
+    }
+
+    @Test
     void consumersKeepWhatTheyHoldAndOtherMessagesAreMarked() throws IOException {
         start(5);
         List<String> names = publish(leader, 6);

@@ -1,7 +1,5 @@
 package io.jumpmq.store;
 
-import java.util.HashSet;
-import java.util.Set;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,9 +19,11 @@ import io.jumpmq.store.messages.StoredPriorityTest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
@@ -188,7 +188,8 @@ class ReplicaLogTest {
                 }));
                 replica.step();
             }
-            NavigableMap<Long, String> found = replica.afterPowerLoss(history.random).contents();
+            NavigableMap<Long, String> found =
+                    replica.afterPowerLoss(history.random).contents();
             long last = Math.max(safe[0], found.isEmpty() ? -1 : found.lastKey());
             assertThat(found.keySet())
                     .as("seed %d", seed)

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.LeaderPort;
  * <pre>
  * DIRECT -> ENROLLING -> OPEN -> DRAINING -> ENDED
  *           RESUMING  -> OPEN
+ * OPEN   -> REFRESHING -> OPEN
  * DIRECT -> DRAINING  the queue has already moved
  * any    -> ENDED     the lane broke, the leader failed, or the wait timed out
  * </pre>
@@ -22,6 +23,9 @@ final class Attachment {
         /** The resumption is in flight. */
         RESUMING,
         OPEN,
+        /** The leader has been asked for its position, which the next publish needs. */
+        REFRESHING,
+
         /** The leader has resigned; its last confirms and deliveries may be in flight. */
         DRAINING,
         ENDED
@@ -50,7 +54,7 @@ final class Attachment {
 
     /** Whether credit and settlements may be sent. */
     boolean servesConsumers() {
-        return takesWork() || phase == Phase.ENROLLING;
+        return takesWork() || phase == Phase.ENROLLING || phase == Phase.REFRESHING;
     }
 
     /** Whether the leader knows this loop's consumers and deliveries. */

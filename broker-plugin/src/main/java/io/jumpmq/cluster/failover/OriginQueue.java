@@ -6,6 +6,7 @@ import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.broker.queue.Resumed;
 import io.jumpmq.broker.queue.Resumption;
 import io.jumpmq.broker.queue.Settlement;
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class OriginQueue {
     private static final long CHECKPOINT_MILLIS = 100;
 
-    /** An idle loop asks for a new position after this long, so that a resend does not make the leader read an old backlog. */
-    private static final long STALE_POSITION_MILLIS = 10_000;
+    /** No publish is sent with a position older than this: to recognize it, the next leader reads all messages from there on. */
+    private static final long STALE_POSITION_MILLIS = 1_000;
 
     /** A time without an open attachment. */
     private static final class Pause {
@@ -97,11 +98,25 @@ final class OriginQueue {
         }
     }
 
-    /** Ends an attachment that has been idle for long, before it is used for a publish. */
-    void dropIfStale() {
-        if (loop.nowMillis() - positionMillis > STALE_POSITION_MILLIS && pause == null && isIdle()) {
-            detach();
+    /** To be called before a publish. After a pause in publishing, holds back new work until the leader has told its position. */
+    void refreshPosition() {
+        Attachment leader = attachment;
+        if (leader == null
+                || leader.phase != Phase.OPEN
+                || loop.nowMillis() - positionMillis <= STALE_POSITION_MILLIS
+                || !publishes.isEmpty()) {
+            return;
         }
+        leader.phase = Phase.REFRESHING;
+        leader.port.stat(loop, reply -> {
+            if (leader.hasEnded()) {
+                return;
+            } else if (reply instanceof QueueReply.Answered<QueueStat> stat) {
+                open(leader, stat.value().next());
+            } else {
+                drain(leader);
+            }
+        });
     }
 
     private boolean isIdle() {
@@ -244,7 +259,11 @@ final class OriginQueue {
     private void open(Attachment leader, Resumed resumed) {
         epoch = resumed.epoch();
         interrupted = null;
-        notePosition(resumed.nextPosition());
+        open(leader, resumed.nextPosition());
+    }
+
+    private void open(Attachment leader, long nextPosition) {
+        notePosition(nextPosition);
         if (leader.hasResigned) {
             drain(leader);
             consumers.sendDepartures();

@@ -60,7 +60,7 @@ final class Publishes {
             passThrough(leader, message, publication);
             return;
         }
-        owner.dropIfStale();
+        owner.refreshPosition();
         Kept publish = new Kept(message, publication);
         long number = kept.add(publish);
         count(message.footprint());

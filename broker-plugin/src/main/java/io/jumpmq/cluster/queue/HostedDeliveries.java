@@ -91,7 +91,7 @@ final class HostedDeliveries {
             if (reply instanceof Answered<Resumed> answered) {
                 onResumed(leader, hosted, received.claims(), answered.value());
             } else if (!suspended.consumers.isEmpty() || !suspended.deliveries.isEmpty()) {
-                suspended.close(loop, ConsumerExit.INTERRUPTED, closed -> {});
+                suspended.release(loop);
             }
             outbox.answer(question, reply, ResumptionCodec::write);
         });
@@ -114,7 +114,7 @@ final class HostedDeliveries {
             }
         }
         if (isOver) {
-            takeBack().forEach(parting -> parting.close(loop, ConsumerExit.INTERRUPTED, closed -> {}));
+            takeBack().forEach(parting -> parting.release(loop));
         }
     }
 

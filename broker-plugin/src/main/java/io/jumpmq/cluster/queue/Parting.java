@@ -5,6 +5,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.Settlement;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,6 +22,13 @@ final class Parting {
 
     Parting(LeaderPort leader) {
         this.leader = leader;
+    }
+
+    /** Ends the subscriptions, and returns the deliveries without counting them: their consumers may yet claim and settle them. */
+    void release(Loop from) {
+        consumers.values().forEach(consumer -> leader.suspend(from, consumer));
+        leader.settle(from, Settlement.RELEASE, deliveries); // First, so that the next active consumer gets them first.
+        leader.close(from, List.copyOf(consumers.values()), List.of(), ConsumerExit.INTERRUPTED, closed -> {});
     }
 
     /** Ends the subscriptions and requeues the deliveries, in one step. */

@@ -1,7 +1,6 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.LeaderPort;
 import java.util.HashMap;
 import java.util.Map;
@@ -9,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The origins on other nodes whose lanes end on one loop: the lane that each uses now, and what it left when its last one broke. */
 final class VisitingOrigins {
-    /** How long an origin has to resume over a new lane, before its consumers leave and their deliveries are requeued. */
+    /** How long an origin has to resume over a new lane, before its consumers leave and their deliveries are released. */
     private static final long RESUME_MILLIS = 1_000;
 
     /** @param host null once the lane has closed */
@@ -55,7 +54,7 @@ final class VisitingOrigins {
         loop.schedule(
                 () -> {
                     if (suspended.remove(key, parting)) {
-                        parting.close(loop, ConsumerExit.INTERRUPTED, closed -> {});
+                        parting.release(loop);
                     }
                 },
                 RESUME_MILLIS);

@@ -148,7 +148,7 @@ final class FollowerSession {
     void disconnected() {
         id = 0;
         flushed = 0;
- majorityMark = 0;
+        majorityMark = 0;
         catchUp = null;
         state = ReplicationStatus.State.DISCONNECTED;
         leadership.healing().disconnected(this);

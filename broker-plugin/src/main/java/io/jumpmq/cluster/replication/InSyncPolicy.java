@@ -1,6 +1,5 @@
 package io.jumpmq.cluster.replication;
 
-
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.flow.Congestion;

@@ -61,8 +61,8 @@ final class ReplicaLoop {
     private List<Runnable> reviews = new ArrayList<>();
     private long reviewDelayMillis = REVIEW_MILLIS;
     private boolean isSweeping;
- private long runningMillis;
- private long clockReadMillis;
+    private long runningMillis;
+    private long clockReadMillis;
 
     ReplicaLoop(
             QueueContext node,
