@@ -123,8 +123,7 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
             log.recover(
                     queue.settings(),
                     found -> leader.start(
-                            new Recovered(found.first(), found.last(), seen[0], found.dead(), found.ready()),
-                            queue.replicas().firstPosition()));
+                            found.withSeen(seen[0]), queue.replicas().firstPosition()));
         });
     }
 

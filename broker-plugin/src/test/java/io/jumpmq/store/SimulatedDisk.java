@@ -49,6 +49,7 @@ public final class SimulatedDisk implements Disk {
     private long room = Long.MAX_VALUE / 2;
     private int callsUntilFailure = Integer.MAX_VALUE;
     private int changes;
+    private int reads;
     private @Nullable Planned planned;
     private int callsUntilPlanned;
     private boolean fired;
@@ -106,6 +107,10 @@ public final class SimulatedDisk implements Disk {
     /** How many calls have changed something. */
     public synchronized int changes() {
         return changes;
+    }
+
+    public synchronized int reads() {
+        return reads;
     }
 
     /** The disk as it is found after a power loss in this moment. */
@@ -291,6 +296,7 @@ public final class SimulatedDisk implements Disk {
         public void read(ByteBuffer into, long at) throws IOException {
             synchronized (SimulatedDisk.this) {
                 SimulatedDisk.end(begin(Call.READ), Call.READ);
+                reads++;
                 if (at + into.remaining() > content.now.length()) {
                     throw new EOFException(name);
                 }

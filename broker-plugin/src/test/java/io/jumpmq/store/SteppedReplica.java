@@ -10,6 +10,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.Inventory;
 import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.ReplicaLog;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.value.FieldTable;
@@ -117,6 +118,23 @@ final class SteppedReplica implements LogListener, LoopThread {
         return ask(answer -> log.read(from, 1000, 1 << 20, answer));
     }
 
+    Loaded load(int maxBytes, long... positions) {
+        call(log -> log.load(positions, maxBytes, 0));
+        settle();
+        return loads.remove(loads.size() - 1);
+    }
+
+    Recovered recovered() {
+        return ask(answer -> log.recover(QueueSettings.plain(true, false), answer));
+    }
+
+    /** The ready messages with a bucket, each as "POSITION in BUCKET". */
+    List<String> buckets() {
+        List<String> found = new ArrayList<>();
+        recovered().buckets().forEach((position, bucket) -> found.add(position + " in " + bucket));
+        return found;
+    }
+
     /** All readable messages, by position. */
     NavigableMap<Long, String> contents() {
         NavigableMap<Long, String> found = new TreeMap<>();
@@ -128,7 +146,8 @@ final class SteppedReplica implements LogListener, LoopThread {
 
     static String describe(Stored one) {
         return new String(one.message().body(), UTF_8).trim() + " " + one.expiresAtMillis() + " " + one.deliveryCount()
-                + " " + one.death() + " " + one.persistent() + " " + one.annotated() + " " + one.stamp();
+                + " " + one.death() + " " + one.persistent() + " " + one.annotated() + " " + one.stamp() + " "
+                + one.bucket();
     }
 
     @Override

@@ -12,19 +12,27 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * @param damaged the positions of messages that the replica cannot read
  * @param states by position, each {@link #state} that is not zero
  * @param bytes the size of the live messages' bodies
+ * @param table an elastic queue's assignment table, if the replica has one. A follower does not report it to its leader
  */
+@SuppressWarnings("ArrayRecordComponent") // The table is never changed or compared.
 public record Inventory(
         Roaring64NavigableMap live,
         Roaring64NavigableMap annotated,
         Roaring64NavigableMap damaged,
         Map<Long, Integer> states,
-        long bytes) {
+        long bytes,
+        byte @Nullable [] table) {
     private static final int DEATH_SHIFT = 24;
     private static final int MAX_COUNT = (1 << DEATH_SHIFT) - 1;
 
     public static Inventory empty() {
         return new Inventory(
-                new Roaring64NavigableMap(), new Roaring64NavigableMap(), new Roaring64NavigableMap(), Map.of(), 0);
+                new Roaring64NavigableMap(),
+                new Roaring64NavigableMap(),
+                new Roaring64NavigableMap(),
+                Map.of(),
+                0,
+                null);
     }
 
     /** Packs a delivery count and a death into the lower 27 bits. The values are stored and sent, so they must not change. */

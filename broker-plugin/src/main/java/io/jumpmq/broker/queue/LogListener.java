@@ -44,6 +44,7 @@ public interface LogListener {
      * @param death why it died, if it was told to have died
      * @param persistent whether it survives a restart
      * @param annotated whether its header changed after it was enqueued
+     * @param bucket 0 to 65,535 in an elastic queue, otherwise {@link #NO_BUCKET}
      */
     record Stored(
             long position,
@@ -53,7 +54,23 @@ public interface LogListener {
             @Nullable DeathReason death,
             boolean persistent,
             boolean annotated,
-            @Nullable Stamp stamp) {
+            @Nullable Stamp stamp,
+            int bucket) {
+        public static final int NO_BUCKET = -1;
+
+        /** A message without a bucket. */
+        public Stored(
+                long position,
+                Message message,
+                long expiresAtMillis,
+                int deliveryCount,
+                @Nullable DeathReason death,
+                boolean persistent,
+                boolean annotated,
+                @Nullable Stamp stamp) {
+            this(position, message, expiresAtMillis, deliveryCount, death, persistent, annotated, stamp, NO_BUCKET);
+        }
+
         /** A persistent message as it was enqueued, without a stamp. */
         public Stored(
                 long position, Message message, long expiresAtMillis, int deliveryCount, @Nullable DeathReason death) {
@@ -81,13 +98,32 @@ public interface LogListener {
      * @param dead those that died
      * @param ready the others, by ascending priority. A priority is not capped at the queue's maximum, and is only as exact as
      *     the queue's settings require; {@link MessageLog#load} selects by the same values
+     * @param buckets those of the ready messages that have a bucket
+     * @param table what {@link MessageLog#saveTable} saved last; null if there is none, or it was lost
      */
-    record Recovered(long first, long last, long seen, List<Died> dead, List<Group> ready) {
+    @SuppressWarnings("ArrayRecordComponent") // The table is never changed or compared.
+    record Recovered(
+            long first,
+            long last,
+            long seen,
+            List<Died> dead,
+            List<Group> ready,
+            BucketedPositions buckets,
+            byte @Nullable [] table) {
         public static final Recovered NOTHING = new Recovered(-1, -1, -1, List.of(), List.of());
+
+        /** For a queue that is not elastic. */
+        public Recovered(long first, long last, long seen, List<Died> dead, List<Group> ready) {
+            this(first, last, seen, dead, ready, BucketedPositions.NONE, null);
+        }
 
         /** All ready messages have priority 0. */
         public Recovered(long first, long last, int count, long bytes, long seen, List<Died> dead) {
             this(first, last, seen, dead, count == 0 ? List.of() : List.of(new Group(0, count, bytes)));
+        }
+
+        public Recovered withSeen(long position) {
+            return new Recovered(first, last, position, dead, ready, buckets, table);
         }
 
         /** How many messages are ready. */

@@ -49,6 +49,23 @@ public interface MessageLog {
     void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket);
 
     /**
+     * Loads the entries at the first of these positions, as many as fit into {@code maxBytes} but at least one. Positions without an
+     * entry are skipped. {@link LogListener#loaded} brings the entries in ascending order; an unreadable one cuts off no other.
+     *
+     * @param positions distinct, the most urgent first. The caller must not change the array afterwards
+     * @param ticket given back with the entries
+     */
+    void load(long[] positions, int maxBytes, int ticket);
+
+    /**
+     * Replaces an elastic queue's assignment table, which comes back as {@link LogListener.Recovered#table}. Nothing waits for it, and
+     * a crash may bring back an earlier table or none.
+     *
+     * @param table the log does not interpret it. The caller must not change the array afterwards
+     */
+    void saveTable(byte[] table);
+
+    /**
      * Reads messages of all priorities in order, dead ones too, as they are at this call; at least one if there is any. Reports
      * unreadable messages and quarantines nothing. The receiver is called on the queue's loop.
      */

@@ -59,6 +59,16 @@ public final class VolatileLog implements ReplicaLog {
     }
 
     @Override
+    public void load(long[] positions, int maxBytes, int ticket) {
+        throw new IllegalStateException("there is nothing here to load");
+    }
+
+    @Override
+    public void saveTable(byte[] table) {
+        // No later start could read it.
+    }
+
+    @Override
     public void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
         receiver.receive(new Loaded(0, List.of()));
     }

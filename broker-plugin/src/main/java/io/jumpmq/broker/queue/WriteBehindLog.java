@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * is acknowledged meanwhile is neither written nor deleted. Nothing is confirmed while it is held back, and only that is held back
  * whose publisher waits for a confirm, and so knows what to send again after a crash.
  *
- * <p>Anything else that is asked of the log has it get what is held back first. Belongs to the queue's loop. Reasons and figures:
+ * <p>Any other call that concerns messages has the log get what is held back first. Belongs to the queue's loop. Reasons and figures:
  * {@code docs/decisions/0004-confirms.md}.
  */
 public final class WriteBehindLog implements MessageLog {
@@ -195,6 +195,16 @@ public final class WriteBehindLog implements MessageLog {
     @Override
     public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
         caughtUp().load(from, priorities, maxMessages, maxBytes, ticket);
+    }
+
+    @Override
+    public void load(long[] positions, int maxBytes, int ticket) {
+        caughtUp().load(positions, maxBytes, ticket);
+    }
+
+    @Override
+    public void saveTable(byte[] table) {
+        log.saveTable(table); // It does not depend on any message.
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
+import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
@@ -164,6 +165,13 @@ final class FollowerLane implements LaneHandler {
                 log.put(message);
             } else if (log != null) {
                 log.replace(message);
+            }
+            return;
+        }
+        if (type == Protocol.Request.TABLE) {
+            byte[] table = Wire.readBytes(in);
+            if (log != null) {
+                log.saveTable(table);
             }
             return;
         }

@@ -39,7 +39,9 @@ final class Protocol {
         /** Asks the follower to flush all earlier records: their size in all. */
         MARK,
         /** Asks for a sign of life. */
-        PING
+        PING,
+        /** An elastic queue's assignment table. */
+        TABLE
     }
 
     /** From the follower. The ordinal is the type, so new ones go last. */
@@ -64,6 +66,7 @@ final class Protocol {
     private static final int PERSISTENT = 1;
     private static final int ANNOTATED = 2;
     private static final int STAMPED = 4;
+    private static final int BUCKETED = 8;
 
     private Protocol() {}
 
@@ -84,11 +87,15 @@ final class Protocol {
         Stamp stamp = stored.stamp();
         out.writeByte((stored.persistent() ? PERSISTENT : 0)
                 | (stored.annotated() ? ANNOTATED : 0)
-                | (stamp == null ? 0 : STAMPED));
+                | (stamp == null ? 0 : STAMPED)
+                | (stored.bucket() == Stored.NO_BUCKET ? 0 : BUCKETED));
         out.writeLong(stored.position()).writeLong(stored.expiresAtMillis());
         out.writeInt(Inventory.state(stored.deliveryCount(), stored.death()));
         if (stamp != null) {
             out.writeLong(stamp.origin()).writeLong(stamp.number()).writeLong(stamp.refused());
+        }
+        if (stored.bucket() != Stored.NO_BUCKET) {
+            out.writeShort(stored.bucket());
         }
         messages.write(out, stored.message());
     }
@@ -99,6 +106,7 @@ final class Protocol {
         long expiresAtMillis = in.readLong();
         int state = in.readInt();
         Stamp stamp = (flags & STAMPED) == 0 ? null : new Stamp(in.readLong(), in.readLong(), in.readLong());
+        int bucket = (flags & BUCKETED) == 0 ? Stored.NO_BUCKET : in.readUnsignedShort();
         return new Stored(
                 position,
                 messages.read(in),
@@ -107,7 +115,8 @@ final class Protocol {
                 Inventory.death(state),
                 (flags & PERSISTENT) != 0,
                 (flags & ANNOTATED) != 0,
-                stamp);
+                stamp,
+                bucket);
     }
 
     static void write(ByteBuf out, Inventory inventory) {
@@ -121,7 +130,8 @@ final class Protocol {
     }
 
     static Inventory readInventory(ByteBuf in) {
-        return new Inventory(readPositions(in), readPositions(in), readPositions(in), readStates(in), in.readLong());
+        return new Inventory(
+                readPositions(in), readPositions(in), readPositions(in), readStates(in), in.readLong(), null);
     }
 
     private static Map<Long, Integer> readStates(ByteBuf in) {

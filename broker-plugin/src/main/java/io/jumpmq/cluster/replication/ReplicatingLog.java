@@ -138,9 +138,23 @@ final class ReplicatingLog implements MessageLog {
 
     @Override
     public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
+        local.load(from, priorities, maxMessages, maxBytes, ownTicket(ticket));
+    }
+
+    @Override
+    public void load(long[] positions, int maxBytes, int ticket) {
+        local.load(positions, maxBytes, ownTicket(ticket));
+    }
+
+    @Override
+    public void saveTable(byte[] table) {
+        local.saveTable(table);
+    }
+
+    private int ownTicket(int ticket) {
         int own = replica.nextTicket();
         loads.put(own, ticket);
-        local.load(from, priorities, maxMessages, maxBytes, own);
+        return own;
     }
 
     /** The queue waits while other replicas are asked for what cannot be read here. */

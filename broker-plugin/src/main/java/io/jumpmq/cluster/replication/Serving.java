@@ -126,9 +126,7 @@ final class Serving {
             long delivered = seen == null ? found.seen() : Math.min(seen, found.last());
             hasStarted = true;
             created.logEverything(isMoving(current));
-            created.start(
-                    new Recovered(found.first(), found.last(), delivered, found.dead(), found.ready()),
-                    Math.max(nextPosition, current.firstPosition()));
+            created.start(found.withSeen(delivered), Math.max(nextPosition, current.firstPosition()));
             leadership.review();
         });
     }

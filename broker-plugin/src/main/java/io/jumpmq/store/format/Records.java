@@ -8,6 +8,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Stamp;
+import io.jumpmq.broker.runtime.DamagedMessage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +29,7 @@ public final class Records {
     /** The end of the segment before, at the start of each: {@code long number, long end}. */
     public static final byte START = 1;
 
-    /** {@code byte flags, long queue, long position, long expiresAt, int fate, [stamp], exchange, key, header, body}. */
+    /** {@code byte flags, long queue, long position, long expiresAt, int fate, [stamp], [short bucket], exchange, key, header, body}. */
     public static final byte MESSAGE = 2;
 
     /** {@code long queue, int count, long position…}. */
@@ -57,7 +58,7 @@ public final class Records {
 
     /**
      * A message that cannot be read: {@code byte flags, long queue, long position, long segment, long offset, int body size,
-     * bytes}, with the place where it was found, and what was found there.
+     * [short bucket], bytes}, with the place where it was found, and what was found there.
      */
     public static final byte DAMAGED = 11;
 
@@ -91,16 +92,27 @@ public final class Records {
     /** Entries from {@code long log index} on were given up for others. */
     public static final byte GIVEN_UP = 21;
 
+    /** An elastic queue's assignment table, which replaces the one before: {@code long queue, bytes}. */
+    public static final byte TABLE = 22;
+
     public static final byte PERSISTENT = 1;
+
+    /** A flag of a damaged message: its bucket follows. */
+    private static final byte DAMAGED_BUCKETED = 2;
 
     /** A bit of a message's state that {@link DeliveryState} leaves free: a stamp follows. */
     private static final int STAMPED = 1 << 28;
+
+    /** Another such bit: a bucket follows. */
+    private static final int BUCKETED = 1 << 27;
+
+    private static final int OPTIONAL_FIELDS = STAMPED | BUCKETED;
 
     private static final int STAMP_BYTES = 3 * Long.BYTES;
 
     private static final int STATE_AT = 1 + 1 + 8 + 8 + 8;
 
-    /** Where the stamp is in a message's payload, or else the exchange. */
+    /** Where the stamp is in a message's payload, or else the next field. */
     private static final int STAMP_AT = STATE_AT + Integer.BYTES;
 
     /** Where a message's format begins in its flags. */
@@ -110,7 +122,10 @@ public final class Records {
     private static final int MESSAGE_FIXED = 1 + 1 + 8 + 8 + 8 + 4 + 1 + 1 + 4;
 
     /** A damaged message's payload without what is left of it. */
-    public static final int DAMAGED_FIXED = 1 + 1 + 4 * Long.BYTES + Integer.BYTES;
+    private static final int DAMAGED_FIXED = 1 + 1 + 4 * Long.BYTES + Integer.BYTES;
+
+    /** A table's payload without the table. */
+    public static final int TABLE_FIXED = 1 + Long.BYTES;
 
     /** In one record. */
     public static final int MAX_DELETIONS = 4096;
@@ -127,10 +142,15 @@ public final class Records {
         return padded(ENVELOPE
                 + MESSAGE_FIXED
                 + (stored.stamp() == null ? 0 : STAMP_BYTES)
+                + bucketBytes(stored.bucket())
                 + exchangeBytes
                 + message.routingKey().length
                 + message.header().encoded().length
                 + message.body().length);
+    }
+
+    private static int bucketBytes(int bucket) {
+        return bucket == Stored.NO_BUCKET ? 0 : Short.BYTES;
     }
 
     public static void putMessage(ByteBuffer out, long queue, Stored stored, int state, byte[] exchange) {
@@ -143,10 +163,11 @@ public final class Records {
                 .putLong(queue)
                 .putLong(stored.position())
                 .putLong(stored.expiresAtMillis())
-                .putInt(stamp == null ? state : state | STAMPED);
+                .putInt(state | (stamp == null ? 0 : STAMPED) | (stored.bucket() == Stored.NO_BUCKET ? 0 : BUCKETED));
         if (stamp != null) {
             out.putLong(stamp.origin()).putLong(stamp.number()).putLong(stamp.refused());
         }
+        putBucket(out, stored.bucket());
         out.put((byte) exchange.length)
                 .put(exchange)
                 .put((byte) message.routingKey().length)
@@ -154,6 +175,27 @@ public final class Records {
                 .putInt(header.length)
                 .put(header)
                 .put(message.body());
+    }
+
+    private static void putBucket(ByteBuffer out, int bucket) {
+        if (bucket != Stored.NO_BUCKET) {
+            out.putShort((short) bucket);
+        }
+    }
+
+    /** The size of the record that quarantines an unreadable record of this size. */
+    public static int damagedSize(int unreadableBytes, int bucket) {
+        return padded(ENVELOPE + DAMAGED_FIXED + bucketBytes(bucket) + unreadableBytes);
+    }
+
+    /** Puts a damaged message's payload. Whether it was persistent is unknown, so it counts as persistent. */
+    public static void putDamaged(
+            ByteBuffer out, DamagedMessage message, int bodyBytes, int bucket, byte[] unreadable) {
+        out.put(DAMAGED).put((byte) (PERSISTENT | (bucket == Stored.NO_BUCKET ? 0 : DAMAGED_BUCKETED)));
+        out.putLong(message.queue()).putLong(message.position());
+        out.putLong(Segment.number(message.file())).putLong(message.offset()).putInt(bodyBytes);
+        putBucket(out, bucket);
+        out.put(unreadable);
     }
 
     /** A payload of a type and numbers. */
@@ -248,23 +290,35 @@ public final class Records {
 
     /** The {@link DeliveryState} in a message's payload. */
     public static int state(ByteBuffer in, int at) {
-        return in.getInt(at + STATE_AT) & ~STAMPED;
+        return in.getInt(at + STATE_AT) & ~OPTIONAL_FIELDS;
     }
 
     /** Overwrites that state. */
     public static void putState(ByteBuffer payload, int at, int state) {
-        payload.putInt(at + STATE_AT, state | (payload.getInt(at + STATE_AT) & STAMPED));
+        payload.putInt(at + STATE_AT, state | (payload.getInt(at + STATE_AT) & OPTIONAL_FIELDS));
     }
 
     /** The stamp in a message's payload, if it has one. */
     public static @Nullable Stamp stamp(ByteBuffer in, int at) {
         int from = at + STAMP_AT;
-        return exchangeAt(in, at) == from
+        return bucketAt(in, at) == from
                 ? null
                 : new Stamp(in.getLong(from), in.getLong(from + Long.BYTES), in.getLong(from + 2 * Long.BYTES));
     }
 
+    /** The bucket in the payload of a message or a damaged message, or {@link Stored#NO_BUCKET}. */
+    public static int bucket(ByteBuffer in, int at) {
+        if (in.get(at) == DAMAGED) {
+            return (in.get(at + 1) & DAMAGED_BUCKETED) == 0 ? Stored.NO_BUCKET : in.getChar(at + DAMAGED_FIXED);
+        }
+        return (in.getInt(at + STATE_AT) & BUCKETED) == 0 ? Stored.NO_BUCKET : in.getChar(bucketAt(in, at));
+    }
+
     private static int exchangeAt(ByteBuffer in, int at) {
+        return bucketAt(in, at) + ((in.getInt(at + STATE_AT) & BUCKETED) == 0 ? 0 : Short.BYTES);
+    }
+
+    private static int bucketAt(ByteBuffer in, int at) {
         return at + STAMP_AT + ((in.getInt(at + STATE_AT) & STAMPED) == 0 ? 0 : STAMP_BYTES);
     }
 
@@ -315,7 +369,9 @@ public final class Records {
             case RANGE_DELETED -> 1 + 3 * Long.BYTES;
             case QUEUE_DELETED -> 1 + Long.BYTES;
             case RETURNED -> 1 + 2 * Long.BYTES + Integer.BYTES;
-            case DAMAGED -> DAMAGED_FIXED;
+            case DAMAGED ->
+                DAMAGED_FIXED + (in.limit() - at > 1 && (in.get(at + 1) & DAMAGED_BUCKETED) != 0 ? Short.BYTES : 0);
+            case TABLE -> TABLE_FIXED;
             case VOTE, GIVEN_UP -> 1 + Long.BYTES;
             case SNAPSHOT -> 1 + 4 * Long.BYTES;
             case ENTRY -> 1 + 2 * Long.BYTES;

@@ -16,7 +16,7 @@ public final class Segment {
     /** Version 1 had neither manifests nor notes of what was flushed. */
     private static final int OLDEST_VERSION = 1;
 
-    /** Version 3 added stamps and the annotated mark to messages. */
+    /** Version 3 added stamps, buckets and the annotated mark to messages, and assignment tables. */
     public static final int VERSION = 3;
 
     public final long number;

@@ -30,6 +30,11 @@ public final class Varints {
         return this;
     }
 
+    /** The bytes that were put. */
+    public int size() {
+        return size;
+    }
+
     /** All that was put, which takes no memory here any more. */
     public byte[] take() {
         byte[] taken = Arrays.copyOf(bytes, size);

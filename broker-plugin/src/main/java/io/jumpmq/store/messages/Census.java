@@ -1,9 +1,11 @@
 package io.jumpmq.store.messages;
 
+import io.jumpmq.broker.queue.BucketedPositions;
 import io.jumpmq.broker.queue.Inventory;
 import io.jumpmq.broker.queue.LogListener.Died;
 import io.jumpmq.broker.queue.LogListener.Group;
 import io.jumpmq.broker.queue.LogListener.Recovered;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -11,21 +13,34 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
-/** Sums up a queue's messages. It receives each one once, mostly in ascending order. */
+/** Sums up a queue's messages. It receives each one once, in ascending order. */
 interface Census {
     /**
      * Counts a message.
      *
      * @param state see {@link DeliveryState}
      */
-    void add(long position, int bodyBytes, int state, int priority, boolean persistent);
+    void add(long position, int bodyBytes, int state, int priority, boolean persistent, int bucket);
+
+    /** Counts a message that is not written yet. */
+    default void add(Stored message) {
+        add(
+                message.position(),
+                message.message().body().length,
+                DeliveryState.of(message),
+                message.message().header().priority(),
+                message.persistent(),
+                message.bucket());
+    }
 
     /** For a queue that starts to run. */
     final class OfQueue implements Census {
         private final List<Died> dead = new ArrayList<>();
         private final Map<Integer, Sums> ready = new TreeMap<>();
+        private final PackedPositions buckets = new PackedPositions();
         private long first = Long.MAX_VALUE;
         private long last = -1;
 
@@ -37,12 +52,15 @@ interface Census {
         }
 
         @Override
-        public void add(long position, int bodyBytes, int state, int priority, boolean persistent) {
+        public void add(long position, int bodyBytes, int state, int priority, boolean persistent, int bucket) {
             first = Math.min(first, position);
             last = Math.max(last, position);
             if (DeliveryState.reason(state) != null) {
                 dead.add(new Died(position, bodyBytes));
                 return;
+            }
+            if (bucket != Stored.NO_BUCKET) {
+                buckets.add(position, bucket);
             }
             Sums sums = ready.computeIfAbsent(priority, unused -> new Sums());
             sums.count++;
@@ -53,15 +71,17 @@ interface Census {
             }
         }
 
-        Recovered result(long seen) {
+        Recovered result(long seen, byte @Nullable [] table) {
             if (last < 0) {
-                return Recovered.NOTHING;
+                return table == null
+                        ? Recovered.NOTHING
+                        : new Recovered(-1, -1, -1, List.of(), List.of(), BucketedPositions.NONE, table);
             }
             dead.sort(Comparator.comparingLong(Died::position));
             List<Group> groups = new ArrayList<>();
             ready.forEach((priority, sums) -> groups.add(
                     new Group(priority, sums.count, sums.bytes, sums.persistentCount, sums.persistentBytes)));
-            return new Recovered(first, last, seen, dead, groups);
+            return new Recovered(first, last, seen, dead, groups, buckets.finish(), table);
         }
     }
 
@@ -79,7 +99,7 @@ interface Census {
         }
 
         @Override
-        public void add(long position, int bodyBytes, int state, int priority, boolean persistent) {
+        public void add(long position, int bodyBytes, int state, int priority, boolean persistent, int bucket) {
             if (!unreadable.isEmpty() && unreadable.contains(position)) {
                 damaged.addLong(position);
                 return;
@@ -94,9 +114,9 @@ interface Census {
             }
         }
 
-        Inventory result() {
+        Inventory result(byte @Nullable [] table) {
             live.runOptimize();
-            return new Inventory(live, annotated, damaged, states, bytes);
+            return new Inventory(live, annotated, damaged, states, bytes, table);
         }
     }
 }

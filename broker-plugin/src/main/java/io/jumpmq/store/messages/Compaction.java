@@ -58,10 +58,14 @@ final class Compaction {
             return null;
         }
         if (oldest.liveBytes > 0) {
-            if (carrying == null && segments.diskBytes() <= 2 * index.liveBytes() + 2 * segmentBytes) {
+            if (carrying == null
+                    && segments.diskBytes()
+                            <= 2 * (index.liveBytes() + index.tables().bytes()) + 2 * segmentBytes) {
                 return null;
             }
             carry(oldest);
+        } else if (segments.diskBytes() <= 2 * index.tables().bytes()) {
+            return null; // The tables would fill as many new segments as they leave.
         }
         if (oldest.liveBytes > 0 || !isFlushedAsEmpty(oldest)) {
             return null;
@@ -71,16 +75,17 @@ final class Compaction {
         return oldest;
     }
 
-    /** Whether the records that emptied a segment are flushed: copies, replacements, and deletions that count in their order. */
-    private boolean isFlushedAsEmpty(Segment oldest) {
+    /** Whether the records that emptied a segment are flushed: copies, replacements, tables, and deletions that count in their order. */
+    private boolean isFlushedAsEmpty(Segment oldest) throws IOException {
         if (emptied == null || emptyThrough < oldest.number) {
-            emptied = writer.end();
             for (Segment segment : segments.all()) {
                 if (segment.liveBytes > 0 || segment == writer.active()) {
                     break;
                 }
                 emptyThrough = segment.number;
             }
+            index.tables().carry(emptyThrough, writer);
+            emptied = writer.end();
         }
         return progress.covers(emptied);
     }
@@ -137,6 +142,7 @@ final class Compaction {
         int size = scan.size();
         int bodyBytes = known.bodyBytes(position);
         int deliveries = known.deliveryCount(position);
+        int bucket = known.bucket(position);
         ByteBuffer out = writer.beginMessage(size);
         int payloadAt = out.position();
         out.put(in.slice(at, scan.length()));
@@ -147,9 +153,10 @@ final class Compaction {
         Segment into = writer.active();
         index.put(queue, position, into, offset, size, bodyBytes);
         if (persistent && scan.type() == Records.DAMAGED) {
-            SegmentSummary.damaged(into.summary, index.quarantine().get(queue, position), offset, size, bodyBytes);
+            SegmentSummary.damaged(
+                    into.summary, index.quarantine().get(queue, position), offset, size, bodyBytes, bucket);
         } else if (persistent) {
-            SegmentSummary.message(into.summary, queue, position, offset, size, bodyBytes, deliveries);
+            SegmentSummary.message(into.summary, queue, position, offset, size, bodyBytes, deliveries, bucket);
         }
         return true;
     }
@@ -192,21 +199,16 @@ final class Compaction {
             unreadable = writer.active().number; // It stays where it is: the disk may give it another time.
             return false;
         }
-        int size = Records.padded(Records.ENVELOPE + Records.DAMAGED_FIXED + raw.length);
+        int bucket = known.bucket(position);
+        int size = Records.damagedSize(raw.length, bucket);
         if (!writer.hasRoom(size)) {
             return false;
         }
         DamagedMessage message = index.quarantine().get(queue, position);
-        ByteBuffer out = writer.beginMessage(size);
-        // Whether it was persistent, nobody knows: then it is.
-        out.put(Records.DAMAGED).put(Records.PERSISTENT).putLong(queue).putLong(position);
-        out.putLong(Segment.number(message.file()))
-                .putLong(message.offset())
-                .putInt(body)
-                .put(raw);
+        Records.putDamaged(writer.beginMessage(size), message, body, bucket, raw);
         long copiedTo = writer.endRecord();
         index.put(queue, position, writer.active(), copiedTo, size, body);
-        SegmentSummary.damaged(writer.active().summary, message, copiedTo, size, body);
+        SegmentSummary.damaged(writer.active().summary, message, copiedTo, size, body, bucket);
         return true;
     }
 

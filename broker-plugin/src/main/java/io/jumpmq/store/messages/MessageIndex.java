@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ public final class MessageIndex {
     private final SegmentTable segments;
     private final Map<Long, QueueIndex> queues = new ConcurrentHashMap<>();
     private final Quarantine quarantine = new Quarantine();
+    private final AssignmentTables tables = new AssignmentTables();
     private final QueueIndex.Replaced free = this::free;
     private long liveBytes;
     private boolean stoppedInOrder;
@@ -45,6 +47,11 @@ public final class MessageIndex {
     /** Messages that cannot be read any more, and what is known of them. */
     public Quarantine quarantine() {
         return quarantine;
+    }
+
+    /** The assignment tables of elastic queues. */
+    public AssignmentTables tables() {
+        return tables;
     }
 
     /** Bytes of records of messages that are there. Any thread; a moment old. */
@@ -69,7 +76,7 @@ public final class MessageIndex {
         Census.OfQueue census = new Census.OfQueue();
         count(queue, unwritten, census);
         QueueIndex index = queues.get(queue);
-        return census.result(stoppedInOrder ? (index == null ? -1 : index.seen) : Long.MAX_VALUE);
+        return census.result(stoppedInOrder ? (index == null ? -1 : index.seen) : Long.MAX_VALUE, tables.get(queue));
     }
 
     /** The positions of a queue, together with messages that are not written yet. */
@@ -78,24 +85,24 @@ public final class MessageIndex {
         unreadable.removeAll(unwritten.keySet());
         Census.OfReplica census = new Census.OfReplica(unreadable);
         count(queue, unwritten, census);
-        return census.result();
+        return census.result(tables.get(queue));
     }
 
+    /** An unwritten message counts instead of a written one at its position. */
     private void count(long queue, Map<Long, Stored> unwritten, Census census) {
+        TreeMap<Long, Stored> left = new TreeMap<>(unwritten);
         QueueIndex index = queues.get(queue);
         if (index != null) {
-            index.count((position, bodyBytes, state, priority, persistent) -> {
-                if (unwritten.isEmpty() || !unwritten.containsKey(position)) {
-                    census.add(position, bodyBytes, state, priority, persistent);
+            index.count((position, bodyBytes, state, priority, persistent, bucket) -> {
+                while (!left.isEmpty() && left.firstKey() < position) {
+                    census.add(left.pollFirstEntry().getValue());
+                }
+                if (left.isEmpty() || left.firstKey() != position) {
+                    census.add(position, bodyBytes, state, priority, persistent, bucket);
                 }
             });
         }
-        unwritten.forEach((position, stored) -> census.add(
-                position,
-                stored.message().body().length,
-                DeliveryState.of(stored),
-                stored.message().header().priority(),
-                stored.persistent()));
+        left.values().forEach(census::add);
     }
 
     /** Reads the messages whose priority a queue's settings require and the index does not know. */
@@ -132,7 +139,7 @@ public final class MessageIndex {
         return queues.keySet().stream().mapToLong(Long::longValue).max().orElse(0);
     }
 
-    /** The ids of all queues that have messages here. */
+    /** The ids of all queues that have messages or a table here. */
     public Set<Long> queues() {
         return Set.copyOf(queues.keySet());
     }
@@ -230,6 +237,7 @@ public final class MessageIndex {
     /** Forgets a queue with all its messages. */
     void removeQueue(long queue) {
         quarantine.remove(queue);
+        tables.remove(queue);
         QueueIndex index = queues.remove(queue);
         if (index != null) {
             index.visit(0, (position, place, size, body) -> {
@@ -248,26 +256,39 @@ public final class MessageIndex {
         if (index != null) {
             long[] bytes = {0};
             index.visit(from, filter, (position, place, size, body) -> {
-                Segment segment = segments.get(place >>> Integer.SIZE);
-                if (segment == null) {
-                    throw new IllegalStateException("message " + position + " of queue " + queue + " is in no segment");
-                }
                 if (!found.isEmpty() && bytes[0] + size > maxBytes) {
                     return false;
                 }
-                found.add(new Slot(
-                        position,
-                        segment,
-                        offset(place),
-                        size,
-                        body,
-                        index.deliveryCount(position),
-                        quarantine.contains(queue, position)));
+                found.add(slot(queue, index, position, place, size, body));
                 bytes[0] += size;
                 return found.size() < maxMessages;
             });
         }
         return found;
+    }
+
+    /** Where a message is; null if the position holds none. */
+    public @Nullable Slot find(long queue, long position) {
+        QueueIndex index = queues.get(queue);
+        long place = index == null ? QueueIndex.NOWHERE : index.place(position);
+        return index == null || place == QueueIndex.NOWHERE
+                ? null
+                : slot(queue, index, position, place, index.size(position), index.bodyBytes(position));
+    }
+
+    private Slot slot(long queue, QueueIndex index, long position, long place, int size, int bodyBytes) {
+        Segment segment = segments.get(place >>> Integer.SIZE);
+        if (segment == null) {
+            throw new IllegalStateException("message " + position + " of queue " + queue + " is in no segment");
+        }
+        return new Slot(
+                position,
+                segment,
+                offset(place),
+                size,
+                bodyBytes,
+                index.deliveryCount(position),
+                quarantine.contains(queue, position));
     }
 
     /** The messages that lie between two offsets. Looks at all there are: for damage only. */

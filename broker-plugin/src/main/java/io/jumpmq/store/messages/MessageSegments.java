@@ -14,6 +14,7 @@ import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;
 import io.jumpmq.value.ShortString;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -50,6 +51,10 @@ public final class MessageSegments {
      */
     public record Slot(
             long position, Segment segment, long offset, int size, int bodyBytes, int fate, boolean isQuarantined) {
+        /** The order on disk. */
+        public static final Comparator<Slot> BY_PLACE =
+                Comparator.comparingLong(slot -> MessageIndex.place(slot.segment, slot.offset));
+
         /** Whether it died and is kept until its dead letter is safe. */
         public boolean died() {
             return DeliveryState.reason(fate) != null;
@@ -147,13 +152,20 @@ public final class MessageSegments {
         long offset = writer.endRecord();
         int body = message.body().length;
         boolean isNew = index.put(queue, position, writer.active(), offset, size, body);
-        index.of(queue).appended(position, state, message.header().priority(), stored.persistent(), isNew);
+        index.of(queue).appended(stored, state, isNew);
         if (!isNew) {
             index.quarantine().remove(queue, position);
         }
         if (stored.persistent()) {
-            SegmentSummary.message(writer.active().summary, queue, position, offset, size, body, state);
+            SegmentSummary.message(
+                    writer.active().summary, queue, position, offset, size, body, state, stored.bucket());
         }
+    }
+
+    /** Replaces a queue's assignment table. The next {@link #write} with room for it writes it. */
+    public void saveTable(long queue, byte[] table) {
+        index.of(queue); // So that the table is deleted with its queue.
+        index.tables().save(queue, table);
     }
 
     /** Deletes a message; without effect if it is not there. */
@@ -232,6 +244,7 @@ public final class MessageSegments {
      */
     public @Nullable Commit write() throws IOException {
         notes.write(writer);
+        index.tables().write(writer);
         noteFlushed();
         return writer.write();
     }

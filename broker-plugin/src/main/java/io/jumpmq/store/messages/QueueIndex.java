@@ -1,74 +1,43 @@
 package io.jumpmq.store.messages;
 
+import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Priorities;
-import io.jumpmq.store.format.Records;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Where one queue's messages are, by position: 16 bytes each, in blocks that go when they are empty. */
+/**
+ * Where one queue's messages are, by position: 16 bytes each, and 2 more for a bucket.
+ *
+ * <p>A block goes when it is empty. One that is only thinned out, as by the backlog of one member of an elastic queue, is packed
+ * after a delay. A queue that is consumed in order empties its blocks before that, and so never pays for packing.
+ */
 public final class QueueIndex {
-    private static final int BLOCK = 128;
-    private static final int MARK_BITS = 3;
-    private static final int TRANSIENT = 4;
-
-    /** The message's priority is the one in its header, not one that its mark implies. */
-    private static final int EXACT = Integer.MIN_VALUE;
-
-    private static final int FLAGS = EXACT | (Records.ALIGNMENT - 1);
-
     /** Of a message that is not there. */
     static final long NOWHERE = 0;
 
-    private final TreeMap<Long, Block> blocks = new TreeMap<>();
+    /** In additions and removals. */
+    private static final int PACK_DELAY = 4 * IndexBlock.POSITIONS;
+
+    private final TreeMap<Long, IndexBlock> blocks = new TreeMap<>();
+
+    /** The blocks that will be packed, the earliest first. */
+    private final ArrayDeque<IndexBlock> thinned = new ArrayDeque<>(0);
+
+    /** The block that was used last, which spares most calls a search. */
+    private @Nullable IndexBlock recent;
 
     /** The {@link DeliveryState} of those that have come back, died or been annotated; most queues have none. */
     private @Nullable Map<Long, Integer> deliveryCounts;
 
     private int count;
+    private long changes;
 
     /** Told when the broker stopped in order. */
     long seen = -1;
-
-    private static final class Block {
-        /** Segment and offset, {@link #NOWHERE} for none. */
-        final long[] places = new long[BLOCK];
-
-        /** Sizes of the records. These are aligned, which leaves bits for the {@linkplain DeliveryState#mark mark} and two flags. */
-        final int[] sizes = new int[BLOCK];
-
-        final int[] bodies = new int[BLOCK];
-
-        /** Null while all priorities are 0. */
-        byte @Nullable [] priorities;
-
-        int live;
-
-        int priority(int at) {
-            return priorities == null ? 0 : Byte.toUnsignedInt(priorities[at]);
-        }
-
-        /** Sets a message's priority, and the mark that follows from it. */
-        void prioritize(int at, int priority, boolean isExact) {
-            sizes[at] = (sizes[at] & ~(MARK_BITS | EXACT)) | DeliveryState.markOf(priority) | (isExact ? EXACT : 0);
-            if (priorities == null && priority != 0) {
-                priorities = new byte[BLOCK];
-            }
-            if (priorities != null) {
-                priorities[at] = (byte) priority;
-            }
-        }
-
-        int size(int at) {
-            return sizes[at] & ~FLAGS;
-        }
-
-        int mark(int at) {
-            return sizes[at] & MARK_BITS;
-        }
-    }
 
     /** Selects messages by their {@linkplain DeliveryState#mark mark} and priority, and by whether that is exact. */
     @FunctionalInterface
@@ -83,67 +52,131 @@ public final class QueueIndex {
         boolean visit(long position, long place, int size, int bodyBytes);
     }
 
-    public int count() {
-        return count;
-    }
-
     /** Told where a message was before it is put elsewhere, and which size its record had there. */
     @FunctionalInterface
     interface Replaced {
         void replaced(long place, int size);
     }
 
+    public int count() {
+        return count;
+    }
+
+    /** How many messages its blocks have memory for. */
+    long capacity() {
+        return blocks.values().stream().mapToLong(IndexBlock::capacity).sum();
+    }
+
+    private @Nullable IndexBlock block(long position) {
+        long base = IndexBlock.baseOf(position);
+        if (recent == null || recent.base != base) {
+            recent = blocks.get(base);
+        }
+        return recent;
+    }
+
+    /** The block of a position that holds a message. */
+    private IndexBlock holding(long position) {
+        return Objects.requireNonNull(block(position));
+    }
+
     /** Puts a message there, or moves it; true if the position was free. */
     boolean put(long position, long place, int size, int body, Replaced replaced) {
-        Block block = blocks.computeIfAbsent(position / BLOCK, unused -> new Block());
-        int at = (int) (position % BLOCK);
-        long before = block.places[at];
-        if (before == NOWHERE) {
-            block.prioritize(at, 0, false);
-            block.live++;
-            count++;
-
-        } else {
-            replaced.replaced(before, block.size(at));
+        IndexBlock block = block(position);
+        if (block == null) {
+            block = addBlock(IndexBlock.baseOf(position));
         }
-        block.places[at] = place;
-        block.sizes[at] = size | (before == NOWHERE ? DeliveryState.UNMARKED : block.sizes[at] & FLAGS);
-        block.bodies[at] = body;
-        return before == NOWHERE;
+        int slot = block.find(position);
+        if (slot != IndexBlock.NO_SLOT) {
+            replaced.replaced(block.place(slot), block.size(slot));
+            block.locate(slot, place, size, body);
+            return false;
+        }
+        block.locate(block.add(position), place, size, body);
+        count++;
+        changed();
+        return true;
     }
 
-    long place(long position) {
-        Block block = blocks.get(position / BLOCK);
-        return block == null ? NOWHERE : block.places[(int) (position % BLOCK)];
-    }
-
-    int size(long position) {
-        Block block = blocks.get(position / BLOCK);
-        return block == null ? 0 : block.size((int) (position % BLOCK));
-    }
-
-    /** Size of a message's body, which must be there. */
-    int bodyBytes(long position) {
-        Block block = blocks.get(position / BLOCK);
-        return block == null ? 0 : block.bodies[(int) (position % BLOCK)];
+    /** The block before is probably complete, and tells how dense the new one will be. */
+    private IndexBlock addBlock(long base) {
+        IndexBlock before = blocks.get(base - IndexBlock.POSITIONS);
+        IndexBlock block = new IndexBlock(base, before == null ? 0 : before.slots());
+        blocks.put(base, block);
+        if (before != null) {
+            packLater(before);
+        }
+        return block;
     }
 
     /** Takes a message out. */
     void remove(long position) {
-        Block block = blocks.get(position / BLOCK);
-        int at = (int) (position % BLOCK);
-        if (block == null || block.places[at] == NOWHERE) {
+        IndexBlock block = block(position);
+        int slot = block == null ? IndexBlock.NO_SLOT : block.find(position);
+        if (block == null || slot == IndexBlock.NO_SLOT) {
             return;
         }
-        block.places[at] = NOWHERE;
+        block.remove(slot);
         count--;
-
-        if (--block.live == 0) {
-            blocks.remove(position / BLOCK);
+        if (block.isEmpty()) {
+            blocks.remove(block.base);
+            thinned.remove(block);
+            recent = null;
+        } else {
+            packLater(block);
         }
         if (deliveryCounts != null) {
             deliveryCounts.remove(position);
         }
+        changed();
+    }
+
+    private void packLater(IndexBlock block) {
+        if (block.packAt == 0 && block.isWasteful()) {
+            block.packAt = changes + PACK_DELAY;
+            thinned.add(block);
+        }
+    }
+
+    private void changed() {
+        changes++;
+        while (!thinned.isEmpty() && thinned.element().packAt <= changes) {
+            IndexBlock due = thinned.remove();
+            due.packAt = 0;
+            if (due.isWasteful()) {
+                due.pack();
+            }
+        }
+    }
+
+    long place(long position) {
+        IndexBlock block = block(position);
+        int slot = block == null ? IndexBlock.NO_SLOT : block.find(position);
+        return block == null || slot == IndexBlock.NO_SLOT ? NOWHERE : block.place(slot);
+    }
+
+    /** Size of a message's record, which must be there. */
+    int size(long position) {
+        IndexBlock block = holding(position);
+        return block.size(block.find(position));
+    }
+
+    /** Size of a message's body, which must be there. */
+    int bodyBytes(long position) {
+        IndexBlock block = holding(position);
+        return block.bodyBytes(block.find(position));
+    }
+
+    /** The bucket of a message, which must be there. */
+    int bucket(long position) {
+        IndexBlock block = holding(position);
+        return block.bucket(block.find(position));
+    }
+
+    /** Sets the bucket of a message, which must be there. */
+    void setBucket(long position, int bucket) {
+        IndexBlock block = holding(position);
+        block.setBucket(block.find(position), bucket);
     }
 
     /** Visits messages in the order of their positions, from one on. The visitor must not change anything. */
@@ -153,27 +186,30 @@ public final class QueueIndex {
 
     /** The same, of those that a filter selects. */
     public void visit(long from, Filter filter, Visitor visitor) {
-        for (Map.Entry<Long, Block> entry : blocks.tailMap(from / BLOCK, true).entrySet()) {
-            long base = entry.getKey() * BLOCK;
-            Block block = entry.getValue();
-            for (int at = (int) Math.max(0, from - base); at < BLOCK; at++) {
-                if (block.places[at] != NOWHERE
-                        && filter.selects(block.mark(at), block.priority(at), (block.sizes[at] & EXACT) != 0)
-                        && !visitor.visit(base + at, block.places[at], block.size(at), block.bodies[at])) {
-                    return;
-                }
+        visitSlots(
+                from,
+                (block, slot, position) ->
+                        !filter.selects(block.mark(slot), block.priority(slot), block.isPriorityExact(slot))
+                                || visitor.visit(position, block.place(slot), block.size(slot), block.bodyBytes(slot)));
+    }
+
+    private void visitSlots(long from, IndexBlock.SlotVisitor visitor) {
+        for (IndexBlock block : blocks.tailMap(IndexBlock.baseOf(from), true).values()) {
+            if (!block.visit(from, visitor)) {
+                return;
             }
         }
     }
 
     /** Takes the state from the record of a message that a start has found. A high mark implies the lowest high priority. */
-    void found(long position, int fate) {
-        Block block = blocks.get(position / BLOCK);
-        int at = (int) (position % BLOCK);
+    void found(long position, int fate, int bucket) {
+        IndexBlock block = holding(position);
+        int slot = block.find(position);
         int mark = DeliveryState.mark(fate);
-        if (block != null && block.mark(at) == DeliveryState.UNMARKED && mark != DeliveryState.UNMARKED) {
-            block.prioritize(at, mark == DeliveryState.HIGH ? Priorities.QUORUM_HIGH : 0, false);
+        if (block.mark(slot) == DeliveryState.UNMARKED && mark != DeliveryState.UNMARKED) {
+            block.prioritize(slot, mark == DeliveryState.HIGH ? Priorities.QUORUM_HIGH : 0, false);
         }
+        block.setBucket(slot, bucket);
         setState(position, fate);
     }
 
@@ -182,21 +218,26 @@ public final class QueueIndex {
      *
      * @param isNew false: it replaces a message and keeps that one's priority, by which its queue has sorted it
      */
-    void appended(long position, int fate, int priority, boolean persistent, boolean isNew) {
-        Block block = Objects.requireNonNull(blocks.get(position / BLOCK));
-        int at = (int) (position % BLOCK);
+    void appended(Stored message, int fate, boolean isNew) {
+        IndexBlock block = holding(message.position());
+        int slot = block.find(message.position());
         if (isNew) {
-            block.prioritize(at, priority, true);
+            block.prioritize(slot, message.message().header().priority(), true);
         }
-        block.sizes[at] = (block.sizes[at] & ~TRANSIENT) | (persistent ? 0 : TRANSIENT);
-        setState(position, fate);
+        block.setPersistent(slot, message.persistent());
+        block.setBucket(slot, message.bucket());
+        setState(message.position(), fate);
     }
 
     /** Sets the delivery count and the death of a message, if it is there. */
     void returned(long position, int fate) {
         if (place(position) != NOWHERE) {
-            setState(position, DeliveryState.deliveries(fate) | (deliveryCount(position) & DeliveryState.ANNOTATED));
+            setState(position, DeliveryState.deliveries(fate) | (state(position) & DeliveryState.ANNOTATED));
         }
+    }
+
+    private int state(long position) {
+        return deliveryCounts == null ? 0 : deliveryCounts.getOrDefault(position, 0);
     }
 
     private void setState(long position, int fate) {
@@ -211,33 +252,31 @@ public final class QueueIndex {
         }
     }
 
-    /** Sets the exact priority of a message that has been read. */
+    /** Sets the exact priority of a message that has been read, if it is still there. */
     void prioritize(long position, int priority) {
-        Block block = blocks.get(position / BLOCK);
-        if (block != null) {
-            block.prioritize((int) (position % BLOCK), priority, true);
+        if (place(position) != NOWHERE) {
+            IndexBlock block = holding(position);
+            block.prioritize(block.find(position), priority, true);
         }
     }
 
-    /** Adds its messages to a census. */
+    /** Adds its messages to a census, in order. */
     void count(Census census) {
-        blocks.forEach((number, block) -> {
-            for (int at = 0; at < BLOCK; at++) {
-                if (block.places[at] != NOWHERE) {
-                    long position = number * BLOCK + at;
-                    int state = deliveryCounts == null ? 0 : deliveryCounts.getOrDefault(position, 0);
-                    census.add(
-                            position, block.bodies[at], state, block.priority(at), (block.sizes[at] & TRANSIENT) == 0);
-                }
-            }
+        visitSlots(0, (block, slot, position) -> {
+            census.add(
+                    position,
+                    block.bodyBytes(slot),
+                    state(position),
+                    block.priority(slot),
+                    block.isPersistent(slot),
+                    block.bucket(slot));
+            return true;
         });
     }
 
-    /** The {@link DeliveryState} of a message, with its mark. */
+    /** The {@link DeliveryState} of a message, which must be there, with its mark. */
     int deliveryCount(long position) {
-        Block block = blocks.get(position / BLOCK);
-        return DeliveryState.withMark(
-                deliveryCounts == null ? 0 : deliveryCounts.getOrDefault(position, 0),
-                block == null ? DeliveryState.UNMARKED : block.mark((int) (position % BLOCK)));
+        IndexBlock block = holding(position);
+        return DeliveryState.withMark(state(position), block.mark(block.find(position)));
     }
 }

@@ -202,6 +202,7 @@ public final class SegmentRecovery {
                 scan(segment, isLast);
             }
         }
+        log.index().tables().readFound();
     }
 
     private boolean readSummary(Segment segment) throws IOException {
@@ -312,7 +313,8 @@ public final class SegmentRecovery {
                                     in.getLong(at + 26)),
                             scan.offset(),
                             scan.size(),
-                            in.getInt(at + 34));
+                            in.getInt(at + 34),
+                            Records.bucket(in, at));
                 case Records.DELETED -> {
                     int count = in.getInt(at + 1 + Long.BYTES);
                     for (int i = 0; i < count; i++) {
@@ -322,6 +324,7 @@ public final class SegmentRecovery {
                 case Records.RANGE_DELETED -> rangeDeleted(in.getLong(at + 1), in.getLong(at + 9), in.getLong(at + 17));
                 case Records.QUEUE_DELETED -> queueDeleted(in.getLong(at + 1));
                 case Records.RETURNED -> returned(in.getLong(at + 1), in.getLong(at + 9), in.getInt(at + 17));
+                case Records.TABLE -> table(in.getLong(at + 1), scan.offset(), scan.size());
                 case Records.SEEN -> log.index().of(in.getLong(at + 1)).seen = in.getLong(at + 9);
                 case Records.START, Records.FLUSHED, Records.STOPPED -> {}
                 default -> damage.found(segment.file.name(), scan.offset(), "unknown record type " + scan.type());
@@ -339,23 +342,33 @@ public final class SegmentRecovery {
                         scan.offset(),
                         scan.size(),
                         body,
-                        Records.state(in, at));
+                        Records.state(in, at),
+                        Records.bucket(in, at));
             }
         }
 
         @Override
-        public void message(long queue, long position, long offset, int size, int bodyBytes, int deliveryCount) {
-            SegmentSummary.message(segment.summary, queue, position, offset, size, bodyBytes, deliveryCount);
+        public void message(
+                long queue, long position, long offset, int size, int bodyBytes, int deliveryCount, int bucket) {
+            SegmentSummary.message(segment.summary, queue, position, offset, size, bodyBytes, deliveryCount, bucket);
             log.index().put(queue, position, segment, offset, size, bodyBytes);
-            log.index().of(queue).found(position, deliveryCount);
+            log.index().of(queue).found(position, deliveryCount, bucket);
             log.index().quarantine().remove(queue, position);
         }
 
         @Override
-        public void damaged(DamagedMessage message, long offset, int size, int bodyBytes) {
-            SegmentSummary.damaged(segment.summary, message, offset, size, bodyBytes);
+        public void damaged(DamagedMessage message, long offset, int size, int bodyBytes, int bucket) {
+            SegmentSummary.damaged(segment.summary, message, offset, size, bodyBytes, bucket);
             log.index().put(message.queue(), message.position(), segment, offset, size, bodyBytes);
+            log.index().of(message.queue()).setBucket(message.position(), bucket);
             log.index().quarantine().add(message);
+        }
+
+        @Override
+        public void table(long queue, long offset, int size) {
+            SegmentSummary.table(segment.summary, queue, offset, size);
+            log.index().of(queue); // So that the table is deleted with its queue.
+            log.index().tables().found(queue, new AssignmentTables.Location(segment, offset, size));
         }
 
         @Override

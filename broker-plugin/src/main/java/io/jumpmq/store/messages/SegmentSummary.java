@@ -21,7 +21,7 @@ public final class SegmentSummary {
 
     /** Told of each step, in order. */
     interface Reader {
-        void message(long queue, long position, long offset, int size, int bodyBytes, int deliveryCount);
+        void message(long queue, long position, long offset, int size, int bodyBytes, int deliveryCount, int bucket);
 
         void deleted(long queue, long position);
 
@@ -31,7 +31,9 @@ public final class SegmentSummary {
 
         void returned(long queue, long position, int deliveryCount);
 
-        void damaged(DamagedMessage message, long offset, int size, int bodyBytes);
+        void damaged(DamagedMessage message, long offset, int size, int bodyBytes, int bucket);
+
+        void table(long queue, long offset, int size);
     }
 
     private static final int TRAILER = Long.BYTES + Long.BYTES + Integer.BYTES;
@@ -46,10 +48,24 @@ public final class SegmentSummary {
         return name.endsWith(SUFFIX);
     }
 
-    static void message(Varints out, long queue, long position, long offset, int size, int body, int deliveries) {
+    static void message(
+            Varints out, long queue, long position, long offset, int size, int body, int deliveries, int bucket) {
         out.put(Records.MESSAGE).put(queue).put(position);
         out.put(offset / Records.ALIGNMENT).put(size / Records.ALIGNMENT).put(body);
-        out.put(Integer.toUnsignedLong(deliveries));
+        out.put(withBucket(deliveries, bucket));
+    }
+
+    /** Puts the bucket plus one above a field of 32 bits, so that it costs nothing where there is none. */
+    private static long withBucket(int field, int bucket) {
+        return Integer.toUnsignedLong(field) | (bucket + 1L) << Integer.SIZE;
+    }
+
+    private static int bucket(long field) {
+        return (int) (field >>> Integer.SIZE) - 1;
+    }
+
+    static void table(Varints out, long queue, long offset, int size) {
+        out.put(Records.TABLE).put(queue).put(offset / Records.ALIGNMENT).put(size / Records.ALIGNMENT);
     }
 
     static void deleted(Varints out, long queue, long position) {
@@ -68,11 +84,11 @@ public final class SegmentSummary {
         out.put(Records.RETURNED).put(queue).put(position).put(deliveries);
     }
 
-    static void damaged(Varints out, DamagedMessage message, long offset, int size, int body) {
+    static void damaged(Varints out, DamagedMessage message, long offset, int size, int body, int bucket) {
         out.put(Records.DAMAGED).put(message.queue()).put(message.position());
         out.put(Segment.number(message.file()));
         out.put(message.offset() / Records.ALIGNMENT);
-        out.put(offset / Records.ALIGNMENT).put(size / Records.ALIGNMENT).put(body);
+        out.put(offset / Records.ALIGNMENT).put(size / Records.ALIGNMENT).put(withBucket(body, bucket));
     }
 
     /** The file's content. */
@@ -105,13 +121,19 @@ public final class SegmentSummary {
         Map<List<Long>, Message> messages = new LinkedHashMap<>();
         read(in, new Reader() {
             @Override
-            public void message(long queue, long position, long offset, int size, int bodyBytes, int deliveryCount) {
+            public void message(
+                    long queue, long position, long offset, int size, int bodyBytes, int deliveryCount, int bucket) {
                 messages.put(List.of(queue, position), new Message(queue, position, offset));
             }
 
             @Override
-            public void damaged(DamagedMessage message, long offset, int size, int bodyBytes) {
-                message(message.queue(), message.position(), offset, size, bodyBytes, 0);
+            public void damaged(DamagedMessage message, long offset, int size, int bodyBytes, int bucket) {
+                message(message.queue(), message.position(), offset, size, bodyBytes, 0, bucket);
+            }
+
+            @Override
+            public void table(long queue, long offset, int size) {
+                // It is not a message.
             }
 
             @Override
@@ -144,30 +166,38 @@ public final class SegmentSummary {
         ByteBuffer in = file.duplicate().limit(file.limit() - TRAILER);
         while (in.hasRemaining()) {
             switch (in.get()) {
-                case Records.MESSAGE ->
-                    reader.message(
-                            Varints.get(in),
-                            Varints.get(in),
-                            Varints.get(in) * Records.ALIGNMENT,
-                            (int) Varints.get(in) * Records.ALIGNMENT,
-                            (int) Varints.get(in),
-                            (int) Varints.get(in));
+                case Records.MESSAGE -> readMessage(in, reader);
                 case Records.DELETED -> reader.deleted(Varints.get(in), Varints.get(in));
                 case Records.RANGE_DELETED -> reader.rangeDeleted(Varints.get(in), Varints.get(in), Varints.get(in));
                 case Records.QUEUE_DELETED -> reader.queueDeleted(Varints.get(in));
                 case Records.RETURNED -> reader.returned(Varints.get(in), Varints.get(in), (int) Varints.get(in));
-                case Records.DAMAGED ->
-                    reader.damaged(
-                            new DamagedMessage(
-                                    Varints.get(in),
-                                    Varints.get(in),
-                                    Segment.name(Varints.get(in)),
-                                    Varints.get(in) * Records.ALIGNMENT),
-                            Varints.get(in) * Records.ALIGNMENT,
-                            (int) Varints.get(in) * Records.ALIGNMENT,
-                            (int) Varints.get(in));
+                case Records.DAMAGED -> readDamaged(in, reader);
+                case Records.TABLE -> reader.table(Varints.get(in), aligned(in), (int) aligned(in));
                 default -> throw new BufferUnderflowException();
             }
         }
+    }
+
+    private static void readMessage(ByteBuffer in, Reader reader) {
+        long queue = Varints.get(in);
+        long position = Varints.get(in);
+        long offset = aligned(in);
+        int size = (int) aligned(in);
+        int body = (int) Varints.get(in);
+        long state = Varints.get(in);
+        reader.message(queue, position, offset, size, body, (int) state, bucket(state));
+    }
+
+    private static void readDamaged(ByteBuffer in, Reader reader) {
+        DamagedMessage message =
+                new DamagedMessage(Varints.get(in), Varints.get(in), Segment.name(Varints.get(in)), aligned(in));
+        long offset = aligned(in);
+        int size = (int) aligned(in);
+        long body = Varints.get(in);
+        reader.damaged(message, offset, size, (int) body, bucket(body));
+    }
+
+    private static long aligned(ByteBuffer in) {
+        return Varints.get(in) * Records.ALIGNMENT;
     }
 }

@@ -107,7 +107,8 @@ public final class SlotReader {
                     DeliveryState.reason(slot.fate()),
                     (in.get(1) & Records.PERSISTENT) != 0,
                     DeliveryState.isAnnotated(slot.fate()),
-                    Records.stamp(in, 0)));
+                    Records.stamp(in, 0),
+                    Records.bucket(in, 0)));
         }
         if (window.capacity() > WINDOW) {
             window = ByteBuffer.allocateDirect(WINDOW);

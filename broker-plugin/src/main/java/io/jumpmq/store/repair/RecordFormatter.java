@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ChangeCodec;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Stamp;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
@@ -41,6 +42,7 @@ public final class RecordFormatter {
             case Records.SNAPSHOT -> "snapshot";
             case Records.ENTRY -> "entry";
             case Records.GIVEN_UP -> "given-up";
+            case Records.TABLE -> "table";
             default -> "unknown";
         };
     }
@@ -63,7 +65,7 @@ public final class RecordFormatter {
                         ? ""
                         : queue.apply(in.getLong(at + 2)) + " position " + in.getLong(at + 10) + " body " + body
                                 + (Records.format(in, at) == 0 ? "" : " format " + Records.format(in, at))
-                                + marks(in, at);
+                                + bucket(in, at) + marks(in, at);
             }
             case Records.DELETED ->
                 queue.apply(in.getLong(at + 1)) + ", " + in.getInt(at + 9) + " messages"
@@ -88,7 +90,7 @@ public final class RecordFormatter {
             }
             case Records.RETRACTED -> "the decision before";
             case Records.DAMAGED ->
-                queue.apply(in.getLong(at + 2)) + " position " + in.getLong(at + 10) + " found in "
+                queue.apply(in.getLong(at + 2)) + " position " + in.getLong(at + 10) + bucket(in, at) + " found in "
                         + Segment.name(in.getLong(at + 18)) + " at " + in.getLong(at + 26);
             case Records.OWNER -> "node " + NodeId.of(in.getLong(at + 1), in.getLong(at + 9));
             case Records.PARTICIPANT, Records.FOUNDERS -> length - 1 + " bytes";
@@ -99,8 +101,14 @@ public final class RecordFormatter {
             case Records.ENTRY ->
                 "index " + in.getLong(at + 1) + " term " + in.getLong(at + 9) + ", " + (length - 17) + " bytes";
             case Records.GIVEN_UP -> "entries from index " + in.getLong(at + 1) + " on";
+            case Records.TABLE -> queue.apply(in.getLong(at + 1)) + ", " + (length - Records.TABLE_FIXED) + " bytes";
             default -> "";
         };
+    }
+
+    private static String bucket(ByteBuffer in, int at) {
+        int bucket = Records.bucket(in, at);
+        return bucket == Stored.NO_BUCKET ? "" : " bucket " + bucket;
     }
 
     private static String marks(ByteBuffer in, int at) {

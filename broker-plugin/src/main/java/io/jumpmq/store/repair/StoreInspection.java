@@ -315,7 +315,15 @@ public final class StoreInspection implements AutoCloseable {
                 String what = describe(message.queue(), message.position()) + " cannot be read";
                 findings.add(new Finding(path, message.offset(), what, Effect.SET_ASIDE));
             }
-            if (lost.isEmpty()) {
+            int before = findings.size();
+            log.index().tables().lost().forEach((queue, table) -> {
+                if (table.segment() == segment && table.offset() >= from && table.offset() < to) {
+                    String what = "the assignment table of " + queue(queue)
+                            + " cannot be read; the queue will assign its keys anew";
+                    findings.add(new Finding(path, table.offset(), what, Effect.HARMLESS));
+                }
+            });
+            if (lost.isEmpty() && findings.size() == before) {
                 findings.add(new Finding(path, from, "corrupt record; its data is no longer needed", Effect.HARMLESS));
             }
         }

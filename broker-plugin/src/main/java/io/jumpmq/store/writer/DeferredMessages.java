@@ -79,6 +79,12 @@ final class DeferredMessages {
         return find(log, position) != null;
     }
 
+    /** The message that waits for a position, if any. */
+    @Nullable Stored get(QueueLog log, long position) {
+        Deferred deferred = find(log, position);
+        return deferred == null ? null : deferred.message;
+    }
+
     /** The first; there must be one. */
     Step first() {
         return steps.element();
@@ -113,7 +119,8 @@ final class DeferredMessages {
                     DeliveryState.reason(state),
                     old.persistent(),
                     old.annotated(),
-                    old.stamp());
+                    old.stamp(),
+                    old.bucket());
         }
     }
 

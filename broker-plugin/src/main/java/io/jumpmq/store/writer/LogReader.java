@@ -13,6 +13,7 @@ import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegments.Slot;
 import io.jumpmq.store.messages.SlotReader;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.function.Consumer;
@@ -31,7 +32,7 @@ record LogReader(
         boolean stopsAtDamage,
         StoreCounters counters,
         Consumer<WriteRound.Request> writer) {
-    /** The next messages of a queue: on disk, or else deferred. */
+    /** Some messages of a queue: those on disk, and those that are deferred. */
     private record Found(List<Slot> slots, List<Stored> deferred) {}
 
     Runnable load(QueueLog log, long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
@@ -40,6 +41,18 @@ record LogReader(
             SlotReader.Read read = read(found);
             quarantine(log, read.damaged());
             log.listener.loaded(loaded(read, ticket, stopsAtDamage ? firstAlive(read.damaged()) : Long.MAX_VALUE));
+        };
+    }
+
+    Runnable load(QueueLog log, long[] positions, int maxBytes, int ticket) {
+        Found found = find(log, positions, maxBytes);
+        return () -> {
+            SlotReader.Read read = read(found);
+            quarantine(log, read.damaged());
+            read.messages().sort(Comparator.comparingLong(Stored::position));
+            read.damaged().sort(Comparator.comparingLong(Slot::position));
+            boolean stops = stopsAtDamage && firstAlive(read.damaged()) < Long.MAX_VALUE;
+            log.listener.loaded(new Loaded(ticket, read.messages(), unreadable(read.damaged(), Long.MAX_VALUE), stops));
         };
     }
 
@@ -103,12 +116,31 @@ record LogReader(
         return new Found(List.of(), some);
     }
 
-    private SlotReader.Read read(Found found) {
-        if (found.slots.isEmpty()) {
-            return new SlotReader.Read(found.deferred, List.of());
+    private Found find(QueueLog log, long[] positions, int maxBytes) {
+        Found found = new Found(new ArrayList<>(), new ArrayList<>());
+        long bytes = 0;
+        for (long position : positions) {
+            Stored waiting = deferred.get(log, position);
+            Slot slot = waiting == null ? segments.index().find(log.queue, position) : null;
+            int size = waiting != null ? waiting.message().footprint() : slot != null ? slot.size() : 0;
+            if (bytes > 0 && bytes + size > maxBytes) {
+                break;
+            }
+            bytes += size;
+            if (waiting != null) {
+                found.deferred.add(waiting);
+            } else if (slot != null) {
+                found.slots.add(slot);
+            }
         }
+        found.slots.sort(Slot.BY_PLACE);
+        return found;
+    }
+
+    private SlotReader.Read read(Found found) {
         SlotReader.Read read = reader.read(found.slots);
         counters.read(read.messages().size());
+        read.messages().addAll(found.deferred);
         return read;
     }
 
@@ -129,11 +161,15 @@ record LogReader(
                 read.messages().stream()
                         .filter(message -> message.position() < stopsAt)
                         .toList(),
-                read.damaged().stream()
-                        .filter(slot -> slot.position() <= stopsAt)
-                        .map(slot -> new Unreadable(slot.position(), slot.bodyBytes(), slot.died()))
-                        .toList(),
+                unreadable(read.damaged(), stopsAt),
                 stopsAt < Long.MAX_VALUE);
+    }
+
+    private static List<Unreadable> unreadable(List<Slot> damaged, long last) {
+        return damaged.stream()
+                .filter(slot -> slot.position() <= last)
+                .map(slot -> new Unreadable(slot.position(), slot.bodyBytes(), slot.died()))
+                .toList();
     }
 
     private static long firstAlive(List<Slot> damaged) {

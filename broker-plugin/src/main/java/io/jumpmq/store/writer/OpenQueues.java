@@ -43,9 +43,14 @@ final class OpenQueues {
 
     /** A message, for operators. Any thread. */
     String describe(DamagedMessage message) {
-        QueueLog log = logs.get(message.queue());
-        return "message " + message.position() + " of " + (log == null ? "queue " + message.queue() : log.listener)
-                + ", messages/" + message.file() + " at offset " + message.offset();
+        return "message " + message.position() + " of " + describe(message.queue()) + ", messages/" + message.file()
+                + " at offset " + message.offset();
+    }
+
+    /** A queue, for operators. Any thread. */
+    String describe(long queue) {
+        QueueLog log = logs.get(queue);
+        return log == null ? "queue " + queue : log.listener.toString();
     }
 
     /** The deletion of a queue is about to be written. */

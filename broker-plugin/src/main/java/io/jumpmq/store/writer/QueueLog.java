@@ -87,6 +87,16 @@ final class QueueLog implements ReplicaLog {
     }
 
     @Override
+    public void load(long[] positions, int maxBytes, int ticket) {
+        outbox.add(round -> round.read(reader.load(this, positions, maxBytes, ticket)));
+    }
+
+    @Override
+    public void saveTable(byte[] table) {
+        outbox.add(round -> round.saveTable(this, table));
+    }
+
+    @Override
     public void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
         outbox.add(round -> round.read(reader.read(this, from, maxMessages, maxBytes, receiver)));
     }

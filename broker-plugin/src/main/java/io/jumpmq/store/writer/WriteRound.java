@@ -94,6 +94,13 @@ final class WriteRound {
         awaited++;
     }
 
+    /** Ignores the table of a deleted queue, which nothing would delete again. */
+    void saveTable(QueueLog log, byte[] table) {
+        if (queues.log(log.queue) == log) {
+            segments.saveTable(log.queue, table);
+        }
+    }
+
     /** Takes up again what waited for room, as long as there is some and the round is smaller than this. */
     void resumeDeferred(long maxBytes) throws IOException {
         while (!deferred.isEmpty() && bytes < maxBytes && resume(deferred.first())) {

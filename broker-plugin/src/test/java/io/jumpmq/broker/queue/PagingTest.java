@@ -136,6 +136,16 @@ class PagingTest {
             });
         }
 
+        @Override
+        public void load(long[] positions, int maxBytes, int ticket) {
+            throw new AssertionError("the queue is not elastic");
+        }
+
+        @Override
+        public void saveTable(byte[] table) {
+            throw new AssertionError("the queue is not elastic");
+        }
+
         void answerOne() {
             Runnable load = loads.poll();
             if (load != null) {

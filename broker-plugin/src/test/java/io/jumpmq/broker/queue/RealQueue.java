@@ -257,6 +257,16 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
         throw new AssertionError("nothing is stored");
     }
 
+    @Override
+    public void load(long[] positions, int maxBytes, int ticket) {
+        throw new AssertionError("the queue is not elastic");
+    }
+
+    @Override
+    public void saveTable(byte[] table) {
+        throw new AssertionError("the queue is not elastic");
+    }
+
     private int id(Message message) {
         Integer id = ids.get(message);
         if (id == null) {

@@ -69,4 +69,14 @@ class SlowLog implements MessageLog {
     public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
         throw new AssertionError("nothing is stored");
     }
+
+    @Override
+    public void load(long[] positions, int maxBytes, int ticket) {
+        throw new AssertionError("the queue is not elastic");
+    }
+
+    @Override
+    public void saveTable(byte[] table) {
+        throw new AssertionError("the queue is not elastic");
+    }
 }

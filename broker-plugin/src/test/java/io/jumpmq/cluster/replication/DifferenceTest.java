@@ -69,7 +69,7 @@ class DifferenceTest {
                 states.put(position, 1 + random.nextInt(2));
             }
         }
-        return new Inventory(empty.live(), empty.annotated(), empty.damaged(), states, 0);
+        return new Inventory(empty.live(), empty.annotated(), empty.damaged(), states, 0, null);
     }
 
     private static NavigableMap<Long, String> contents(Inventory inventory, String owner) {

@@ -26,7 +26,8 @@ class ProtocolTest {
         empty.live().addRange(first, first + 10_000_000);
         empty.annotated().add(first + 1);
         empty.damaged().add(5);
-        Inventory sent = new Inventory(empty.live(), empty.annotated(), empty.damaged(), Map.of(first + 2, 3), 77);
+        Inventory sent =
+                new Inventory(empty.live(), empty.annotated(), empty.damaged(), Map.of(first + 2, 3), 77, null);
         ByteBuf wire = Unpooled.buffer();
 
         Protocol.write(wire, sent);

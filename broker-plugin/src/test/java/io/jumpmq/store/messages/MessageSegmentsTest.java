@@ -50,6 +50,13 @@ public class MessageSegmentsTest {
         /** Deleted, and not flushed yet: may be there or not. */
         final Map<Long, Set<Long>> deletedUnflushed = new HashMap<>();
 
+        /** By queue, the tables that may be there: the flushed one, then later ones. */
+        final Map<Long, List<String>> tables = new HashMap<>();
+
+        List<String> tables(long queue) {
+            return tables.computeIfAbsent(queue, unused -> new ArrayList<>(List.of("none")));
+        }
+
         NavigableMap<Long, String> now(long queue) {
             return now.computeIfAbsent(queue, unused -> new TreeMap<>());
         }
@@ -66,6 +73,7 @@ public class MessageSegmentsTest {
             flushed.clear();
             now.forEach((queue, messages) -> flushed.put(queue, new TreeMap<>(messages)));
             deletedUnflushed.clear();
+            tables.values().forEach(saved -> saved.subList(0, saved.size() - 1).clear());
         }
     }
 
@@ -97,7 +105,18 @@ public class MessageSegmentsTest {
                     String body = queue + "/" + position + "/" + "x".repeat(random.nextInt(3000));
                     // In the ledger first: when the disk fails in the middle, it may be there.
                     messages.put(position, told(body));
-                    log.append(queue, new Stored(position, message(body), Long.MAX_VALUE, 0, null));
+                    log.append(
+                            queue,
+                            new Stored(
+                                    position,
+                                    message(body),
+                                    Long.MAX_VALUE,
+                                    0,
+                                    null,
+                                    true,
+                                    false,
+                                    null,
+                                    bucket(queue, position)));
                 }
                 case 4, 5 -> {
                     if (!messages.isEmpty()) {
@@ -115,6 +134,10 @@ public class MessageSegmentsTest {
                             ledger.delete(queue, position);
                         }
                         log.deleteRange(queue, first, last);
+                    } else if (queue > 1 && random.nextInt(queue == 2 ? 3 : 60) == 0) {
+                        String table = random.nextLong() + "x".repeat(random.nextInt(3000));
+                        ledger.tables(queue).add(told(table));
+                        log.saveTable(queue, table.getBytes(UTF_8));
                     }
                 }
                 case 7 -> {
@@ -217,6 +240,16 @@ public class MessageSegmentsTest {
                 "ex", "key".getBytes(UTF_8), BasicFormat.INSTANCE.header(MessageProperties.NONE), body.getBytes(UTF_8));
     }
 
+    /** The first queue is not elastic. */
+    private static int bucket(long queue, long position) {
+        return queue == 1 ? Stored.NO_BUCKET : (int) (position * 40_503 % 65_536);
+    }
+
+    private static String table(MessageSegments log, long queue) {
+        byte[] table = log.index().recovered(queue).table();
+        return table == null ? "none" : told(new String(table, UTF_8));
+    }
+
     /** A body in short, so that a failure can be read. */
     private static String told(String body) {
         String tail = body.replaceAll("[xy]+$", "");
@@ -249,6 +282,8 @@ public class MessageSegmentsTest {
         for (long queue = 1; queue <= QUEUES; queue++) {
             NavigableMap<Long, String> found = content(log, queue);
             NavigableMap<Long, String> now = ledger.now(queue);
+            assertThat(table(log, queue)).as(what).isIn(ledger.tables(queue));
+            assertBuckets(log, queue, found.keySet(), what);
             Set<Long> perhapsDeleted = ledger.deletedUnflushed.getOrDefault(queue, Set.of());
             NavigableMap<Long, String> must = ledger.flushed.getOrDefault(queue, new TreeMap<>());
             must.forEach((position, body) -> {
@@ -263,6 +298,16 @@ public class MessageSegmentsTest {
                 }
             });
         }
+    }
+
+    private static void assertBuckets(MessageSegments log, long queue, Set<Long> positions, String what) {
+        List<Long> bucketed = new ArrayList<>();
+        log.index().recovered(queue).buckets().forEach((position, bucket) -> {
+            if (bucket == bucket(queue, position)) {
+                bucketed.add(position);
+            }
+        });
+        assertThat(bucketed).as(what).isEqualTo(queue == 1 ? List.of() : List.copyOf(positions));
     }
 
     @ParameterizedTest
@@ -291,6 +336,7 @@ public class MessageSegmentsTest {
     private static void settle(Ledger ledger, MessageSegments log) {
         for (long queue = 1; queue <= QUEUES; queue++) {
             ledger.now.put(queue, content(log, queue));
+            ledger.tables(queue).add(table(log, queue));
         }
         ledger.flush();
     }
@@ -359,6 +405,9 @@ public class MessageSegmentsTest {
                 for (long queue = 1; queue <= QUEUES; queue++) {
                     // A sealed segment's messages are checked when they are read: one may be missing, none be wrong.
                     NavigableMap<Long, String> expected = ledger.now(queue);
+                    assertThat(table(log, queue))
+                            .as(what)
+                            .isIn("none", ledger.tables(queue).get(0));
                     content(log, queue)
                             .forEach((position, body) ->
                                     assertThat(expected).as(what).containsEntry(position, body));
@@ -394,6 +443,21 @@ public class MessageSegmentsTest {
         }
         assertThat(content(log, 1)).isEqualTo(Map.of(0L, "stays+0"));
         assertThat(disk.list()).hasSizeLessThan(6);
+    }
+
+    @Test
+    void tablesThatFillSeveralSegmentsAreNotCarriedForEver() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
+        for (long queue = 1; queue <= 20; queue++) {
+            log.saveTable(queue, new byte[16_000]);
+        }
+        compact(log);
+        int changes = disk.changes();
+
+        compact(log);
+
+        assertThat(disk.changes()).isEqualTo(changes);
     }
 
     /** One message lies in the oldest segment, and all is flushed. */

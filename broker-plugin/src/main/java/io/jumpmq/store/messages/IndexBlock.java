@@ -1,0 +1,269 @@
+package io.jumpmq.store.messages;
+
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.store.format.Records;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The index entries of 1,024 consecutive positions. Only positions that were put have a slot in the arrays, in ascending order; a
+ * bitmap says which. A removed message leaves its slot empty until the block is {@linkplain #pack packed}.
+ */
+final class IndexBlock {
+    static final int POSITIONS = 1024;
+    static final int NO_SLOT = -1;
+
+    private static final int MIN_SLOTS = 16;
+
+    /** A block is worth packing when more than one slot in so many is unused. */
+    private static final int TOLERATED_WASTE = 8;
+
+    private static final int MARK_BITS = 3;
+    private static final int TRANSIENT = 4;
+
+    /** The message's priority is the one in its header, not one that its mark implies. */
+    private static final int EXACT = Integer.MIN_VALUE;
+
+    private static final int FLAGS = EXACT | (Records.ALIGNMENT - 1);
+    private static final int BUCKETED = Integer.MIN_VALUE;
+
+    /** Its first position. */
+    final long base;
+
+    private final long[] hasSlot = new long[POSITIONS / Long.SIZE];
+
+    /** Segment and offset, {@link QueueIndex#NOWHERE} in an empty slot. */
+    private long[] places;
+
+    /** Sizes of the records. These are aligned, which leaves bits for the {@linkplain DeliveryState#mark mark} and two flags. */
+    private int[] sizes;
+
+    /** Sizes of the bodies, and {@link #BUCKETED}. */
+    private int[] bodies;
+
+    /** Null while all priorities are 0. */
+    private byte @Nullable [] priorities;
+
+    /** Null unless the queue is elastic. */
+    private char @Nullable [] buckets;
+
+    private int slots;
+    private int live;
+
+    /** When its index will pack it, by that index's count of changes; 0: not planned. */
+    long packAt;
+
+    /** Receives a message of a block, and returns whether to go on. */
+    @FunctionalInterface
+    interface SlotVisitor {
+        boolean visit(IndexBlock block, int slot, long position);
+    }
+
+    IndexBlock(long base, int expectedSlots) {
+        this.base = base;
+        int capacity = Math.max(MIN_SLOTS, expectedSlots);
+        places = new long[capacity];
+        sizes = new int[capacity];
+        bodies = new int[capacity];
+    }
+
+    static long baseOf(long position) {
+        return position & -POSITIONS;
+    }
+
+    /** The slots that are or were in use. */
+    int slots() {
+        return slots;
+    }
+
+    int capacity() {
+        return places.length;
+    }
+
+    boolean isEmpty() {
+        return live == 0;
+    }
+
+    /** The slot of the message at a position, or {@link #NO_SLOT}. */
+    int find(long position) {
+        int at = (int) (position - base);
+        if (!hasSlot(at)) {
+            return NO_SLOT;
+        }
+        int slot = slotsBefore(at);
+        return places[slot] == QueueIndex.NOWHERE ? NO_SLOT : slot;
+    }
+
+    private boolean hasSlot(int at) {
+        return (hasSlot[at / Long.SIZE] & 1L << at) != 0;
+    }
+
+    private int slotsBefore(int at) {
+        if (slots == POSITIONS) {
+            return at;
+        }
+        int word = at / Long.SIZE;
+        int count = Long.bitCount(hasSlot[word] & ((1L << at) - 1));
+        for (int i = 0; i < word; i++) {
+            count += Long.bitCount(hasSlot[i]);
+        }
+        return count;
+    }
+
+    /** Returns a cleared slot for a position without a message. {@link #locate} must follow. */
+    int add(long position) {
+        int at = (int) (position - base);
+        int slot = slotsBefore(at);
+        if (!hasSlot(at)) {
+            if (slots == capacity()) {
+                resize(Math.min(POSITIONS, 2 * slots));
+            }
+            move(slot, slot + 1, slots - slot);
+            hasSlot[at / Long.SIZE] |= 1L << at;
+            slots++;
+        }
+        live++;
+        sizes[slot] = DeliveryState.UNMARKED;
+        bodies[slot] = 0;
+        if (priorities != null) {
+            priorities[slot] = 0;
+        }
+        return slot;
+    }
+
+    void remove(int slot) {
+        places[slot] = QueueIndex.NOWHERE;
+        live--;
+    }
+
+    boolean isWasteful() {
+        return capacity() > MIN_SLOTS && capacity() - live > capacity() / TOLERATED_WASTE;
+    }
+
+    /** Frees the unused slots. The others get new numbers. */
+    void pack() {
+        int from = 0;
+        int to = 0;
+        for (int word = 0; word < hasSlot.length; word++) {
+            for (long bits = hasSlot[word]; bits != 0; bits &= bits - 1) {
+                if (places[from] == QueueIndex.NOWHERE) {
+                    hasSlot[word] &= ~Long.lowestOneBit(bits);
+                } else {
+                    move(from, to++, 1);
+                }
+                from++;
+            }
+        }
+        slots = to;
+        resize(slots);
+    }
+
+    private void move(int from, int to, int count) {
+        if (count == 0) {
+            return;
+        }
+        System.arraycopy(places, from, places, to, count);
+        System.arraycopy(sizes, from, sizes, to, count);
+        System.arraycopy(bodies, from, bodies, to, count);
+        if (priorities != null) {
+            System.arraycopy(priorities, from, priorities, to, count);
+        }
+        if (buckets != null) {
+            System.arraycopy(buckets, from, buckets, to, count);
+        }
+    }
+
+    private void resize(int capacity) {
+        places = Arrays.copyOf(places, capacity);
+        sizes = Arrays.copyOf(sizes, capacity);
+        bodies = Arrays.copyOf(bodies, capacity);
+        priorities = priorities == null ? null : Arrays.copyOf(priorities, capacity);
+        buckets = buckets == null ? null : Arrays.copyOf(buckets, capacity);
+    }
+
+    /** Visits its messages in order from a position on, and returns whether the visitor wants more. */
+    boolean visit(long from, SlotVisitor visitor) {
+        int first = (int) Math.max(0, from - base);
+        int slot = slotsBefore(first);
+        long wanted = -1L << first;
+        for (int word = first / Long.SIZE; word < hasSlot.length; word++) {
+            for (long bits = hasSlot[word] & wanted; bits != 0; bits &= bits - 1) {
+                int at = word * Long.SIZE + Long.numberOfTrailingZeros(bits);
+                if (places[slot] != QueueIndex.NOWHERE && !visitor.visit(this, slot, base + at)) {
+                    return false;
+                }
+                slot++;
+            }
+            wanted = -1;
+        }
+        return true;
+    }
+
+    // The fields of a slot.
+
+    /** Sets where a message's record is. Its other fields stay. */
+    void locate(int slot, long place, int size, int bodyBytes) {
+        places[slot] = place;
+        sizes[slot] = size | (sizes[slot] & FLAGS);
+        bodies[slot] = bodyBytes | (bodies[slot] & BUCKETED);
+    }
+
+    long place(int slot) {
+        return places[slot];
+    }
+
+    int size(int slot) {
+        return sizes[slot] & ~FLAGS;
+    }
+
+    int bodyBytes(int slot) {
+        return bodies[slot] & ~BUCKETED;
+    }
+
+    int mark(int slot) {
+        return sizes[slot] & MARK_BITS;
+    }
+
+    int priority(int slot) {
+        return priorities == null ? 0 : Byte.toUnsignedInt(priorities[slot]);
+    }
+
+    boolean isPriorityExact(int slot) {
+        return (sizes[slot] & EXACT) != 0;
+    }
+
+    /** Sets a message's priority, and the mark that follows from it. */
+    void prioritize(int slot, int priority, boolean isExact) {
+        sizes[slot] = (sizes[slot] & ~(MARK_BITS | EXACT)) | DeliveryState.markOf(priority) | (isExact ? EXACT : 0);
+        if (priorities == null && priority != 0) {
+            priorities = new byte[capacity()];
+        }
+        if (priorities != null) {
+            priorities[slot] = (byte) priority;
+        }
+    }
+
+    boolean isPersistent(int slot) {
+        return (sizes[slot] & TRANSIENT) == 0;
+    }
+
+    void setPersistent(int slot, boolean persistent) {
+        sizes[slot] = (sizes[slot] & ~TRANSIENT) | (persistent ? 0 : TRANSIENT);
+    }
+
+    int bucket(int slot) {
+        return buckets == null || (bodies[slot] & BUCKETED) == 0 ? Stored.NO_BUCKET : buckets[slot];
+    }
+
+    void setBucket(int slot, int bucket) {
+        if (bucket == Stored.NO_BUCKET) {
+            bodies[slot] &= ~BUCKETED;
+            return;
+        }
+        if (buckets == null) {
+            buckets = new char[capacity()];
+        }
+        bodies[slot] |= BUCKETED;
+        buckets[slot] = (char) bucket;
+    }
+}

@@ -1,0 +1,190 @@
+package io.jumpmq.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.LogListener.Loaded;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.LogListener.Unreadable;
+import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.repair.StoreInspection;
+import io.jumpmq.value.MessageProperties;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What an elastic queue needs of its log: buckets, loads by position, and its assignment table. */
+class ElasticLogTest {
+    private static final long UNLIMITED = Long.MAX_VALUE / 2;
+
+    private SteppedReplica replica;
+
+    @BeforeEach
+    void open() throws IOException {
+        replica = new SteppedReplica();
+    }
+
+    private void put(long from, long to, int size) {
+        replica.call(log -> LongStream.range(from, to).forEach(position -> {
+            byte[] body = String.format("%-" + size + "s", "<" + position + ">").getBytes(UTF_8);
+            Message message = new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), body);
+            log.put(new Stored(position, message, Long.MAX_VALUE, 0, null, true, false, null, 65_535 - (int) position));
+        }));
+        replica.settle();
+    }
+
+    private void saveTable(String table) {
+        replica.call(log -> log.saveTable(table.getBytes(UTF_8)));
+        replica.safe();
+        replica.settle();
+    }
+
+    /** Writes and deletes enough messages to replace all segments. */
+    private void churn() {
+        for (int i = 0; i < 10; i++) {
+            put(1000, 1003, 20_000);
+            replica.call(log -> log.deleteAll(1000, 1002));
+            replica.safe();
+            replica.settle();
+        }
+    }
+
+    /** After two restarts, the earlier segments are known only from their summaries. */
+    private void restart(int times) throws IOException {
+        for (int i = 0; i < times; i++) {
+            replica = new SteppedReplica(replica.catalog.flushed(), replica.disk.flushed());
+        }
+    }
+
+    private String table() {
+        byte[] table = replica.recovered().table();
+        return table == null ? "none" : new String(table, UTF_8);
+    }
+
+    @Test
+    void aLoadTakesTheMostUrgentPositionsThatFitAndSkipsAbsentOnes() {
+        put(0, 10, 1000);
+        replica.call(log -> log.delete(8));
+
+        assertThat(replica.load(3500, 9, 8, 2, 5, 0).messages())
+                .map(Stored::position)
+                .containsExactly(2L, 5L, 9L);
+        assertThat(replica.load(1, 8, 7, 1).messages()).map(Stored::position).containsExactly(7L);
+        assertThat(replica.load(1, 8, 99).messages()).isEmpty();
+    }
+
+    @Test
+    void aLoadReadsNeighboursOnDiskTogetherInWhateverOrderTheyWereAskedFor() {
+        put(0, 10, 1000);
+        int before = replica.disk.reads();
+
+        assertThat(replica.load(1 << 20, 9, 1, 7, 3, 5).messages()).hasSize(5);
+
+        assertThat(replica.disk.reads() - before).isEqualTo(1);
+    }
+
+    @Test
+    void aStartKnowsTheBucketsOfMessagesThatItCannotRead() throws IOException {
+        put(0, 3, 100);
+        restart(2);
+        assertThat(replica.disk.damage("<1>".getBytes(UTF_8))).isTrue();
+        restart(1);
+        List<String> all = List.of("0 in 65535", "1 in 65534", "2 in 65533");
+        assertThat(replica.buckets()).isEqualTo(all);
+
+        Loaded loaded = replica.load(1 << 20, 2, 1, 0);
+        assertThat(loaded.messages()).map(Stored::position).containsExactly(0L, 2L);
+        assertThat(loaded.unreadable()).containsExactly(new Unreadable(1, 100, false));
+
+        for (int round = 0; round < 2; round++) {
+            for (int start = 0; start < 2; start++) {
+                restart(1);
+                assertThat(replica.buckets()).isEqualTo(all);
+            }
+            churn();
+        }
+        assertThat(replica.disk.list()).doesNotContain(Segment.name(1));
+    }
+
+    @Test
+    void theLastTableOutlivesItsSegmentAndRestarts() throws IOException {
+        saveTable("first");
+        saveTable("second");
+        for (int starts = 1; starts < 4; starts++) {
+            churn();
+            assertThat(replica.store.messages().figures().segments()).isLessThanOrEqualTo(2);
+            restart(starts);
+            assertThat(table()).isEqualTo("second");
+        }
+    }
+
+    @Test
+    void aTableWaitsForRoomAndDelaysNothing() throws IOException {
+        put(0, 3, 40_000);
+        replica.disk.room(0);
+        put(3, 4, 40_000); // Takes the file that was ready.
+        String large = "x".repeat(30_000);
+        replica.call(log -> log.saveTable(large.getBytes(UTF_8)));
+        List<Boolean> safe = replica.safe();
+        replica.settle();
+        assertThat(safe).hasSize(1);
+        assertThat(table()).isEqualTo(large);
+        assertThat(new SteppedReplica(replica.catalog.flushed(), replica.disk.kill())
+                        .recovered()
+                        .table())
+                .isNull();
+
+        replica.disk.room(UNLIMITED);
+        replica.settle();
+        restart(1);
+        assertThat(table()).isEqualTo(large);
+    }
+
+    @Test
+    void aTableIsDeletedWithItsQueue() throws IOException {
+        saveTable("kept");
+        replica.call(log -> log.deleteQueue());
+        saveTable("late");
+        assertThat(table()).isEqualTo("none");
+        restart(1);
+        assertThat(table()).isEqualTo("none");
+    }
+
+    @Test
+    void aDamagedTableIsReportedAndCostsNoMessage() throws IOException {
+        put(0, 1, 100);
+        saveTable("first");
+        saveTable("second");
+        restart(2);
+        assertThat(replica.disk.damage("second".getBytes(UTF_8))).isTrue();
+
+        List<String> dump = new ArrayList<>();
+        StoreDisks disks = new StoreDisks(replica.catalog.kill(), replica.disk.kill(), new SimulatedDisk());
+        try (StoreInspection inspection = StoreInspection.open(() -> {}, disks)) {
+            StoreInspection.Report report =
+                    inspection.dump((file, offset, size, type, what) -> dump.add(type + " " + what));
+            assertThat(report.starts()).isTrue();
+            assertThat(report.findings())
+                    .map(StoreInspection.Finding::what)
+                    .containsExactly(
+                            "the assignment table of queue 'q' in vhost '/' cannot be read; the queue will assign its keys anew");
+            inspection.repair();
+            assertThat(inspection.check().isGood()).isTrue();
+        }
+        assertThat(dump)
+                .contains(
+                        "message queue 'q' in vhost '/' position 0 body 100 bucket 65535",
+                        "table queue 'q' in vhost '/', 5 bytes");
+        SteppedReplica repaired = new SteppedReplica((SimulatedDisk) disks.catalog(), (SimulatedDisk) disks.messages());
+        assertThat(repaired.recovered().table()).asString(UTF_8).isEqualTo("first");
+
+        restart(1);
+        assertThat(table()).isEqualTo("none");
+        assertThat(replica.buckets()).containsExactly("0 in 65535");
+    }
+}

@@ -1,0 +1,113 @@
+package io.jumpmq.store.messages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.LogListener.Stored;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class QueueIndexTest {
+    private static final long BASE = (1L << 62) - 3000;
+    private static final int MESSAGES = 200_000;
+
+    private final QueueIndex index = new QueueIndex();
+
+    private record Entry(long position, long place, int size, int bodyBytes, int priority, int bucket) {}
+
+    private void put(long position) {
+        index.put(position, 8 + position, 64, 1, (place, size) -> {});
+    }
+
+    @Test
+    void agreesWithAMapWhileBlocksFillThinOutAndArePacked() {
+        for (long seed = 0; seed < 4; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            QueueIndex subject = new QueueIndex();
+            NavigableMap<Long, Entry> model = new TreeMap<>();
+            for (int round = 0; round < 8; round++) {
+                int putsInTen = random.nextInt(11);
+                for (int step = 0; step < 6000; step++) {
+                    long position = BASE + (round % 3 == 0 ? step : random.nextInt(6000));
+                    if (random.nextInt(10) < putsInTen) {
+                        put(subject, model, position, random);
+                    } else {
+                        subject.remove(position);
+                        model.remove(position);
+                    }
+                }
+                long from = BASE + random.nextInt(6000) - 1000;
+                assertThat(entries(subject, from))
+                        .as("seed %d", seed)
+                        .isEqualTo(List.copyOf(model.tailMap(from).values()));
+                assertThat(subject.count()).as("seed %d", seed).isEqualTo(model.size());
+            }
+        }
+    }
+
+    private static void put(QueueIndex index, NavigableMap<Long, Entry> model, long position, SplittableRandom random) {
+        Entry entry = new Entry(
+                position,
+                8L * random.nextInt(1, 1 << 30),
+                8 * random.nextInt(1, 1 << 27),
+                random.nextInt(Integer.MAX_VALUE),
+                random.nextInt(256),
+                random.nextInt(4) == 0 ? Stored.NO_BUCKET : random.nextInt(1 << 16));
+        Entry before = model.put(position, entry);
+        boolean isNew = index.put(position, entry.place, entry.size, entry.bodyBytes, (place, size) -> {
+            assertThat(place).isEqualTo(before.place);
+            assertThat(size).isEqualTo(before.size);
+        });
+        assertThat(isNew).isEqualTo(before == null);
+        assertThat(index.bucket(position)).isEqualTo(isNew ? Stored.NO_BUCKET : before.bucket);
+        index.prioritize(position, entry.priority);
+        index.setBucket(position, entry.bucket);
+    }
+
+    private static List<Entry> entries(QueueIndex index, long from) {
+        List<Entry> found = new ArrayList<>();
+        int[] last = {0};
+        index.visit(
+                from,
+                (mark, priority, isExact) -> (last[0] = priority) >= 0,
+                (position, place, size, body) ->
+                        found.add(new Entry(position, place, size, body, last[0], index.bucket(position))));
+        return found;
+    }
+
+    @Test
+    void theBacklogOfOneMemberInTwelveKeepsFewUnusedSlots() {
+        SplittableRandom random = new SplittableRandom(1);
+        for (long position = 0; position < 10 * MESSAGES; position++) {
+            put(position);
+            if (position >= 500 && random.nextInt(12) != 0) {
+                index.remove(position - 500);
+            }
+        }
+        assertThat(index.capacity()).isLessThan(index.count() * 11L / 10);
+    }
+
+    @Test
+    void soDoesABacklogWhoseOtherMessagesWereNeverWritten() {
+        SplittableRandom random = new SplittableRandom(1);
+        for (long position = 0; index.count() < MESSAGES; position += random.nextInt(1, 24)) {
+            put(position);
+        }
+        assertThat(index.capacity()).isLessThan(index.count() * 11L / 10);
+    }
+
+    @Test
+    void aBacklogThatIsConsumedInOrderIsNeverCopied() {
+        for (long position = 0; position < 20 * IndexBlock.POSITIONS; position++) {
+            put(position);
+        }
+        for (long position = 0; index.count() > 0; position++) {
+            assertThat(index.capacity() % IndexBlock.POSITIONS).isZero();
+            index.remove(position);
+        }
+        assertThat(index.capacity()).isZero();
+    }
+}
