@@ -10,10 +10,18 @@ import io.jumpmq.broker.message.Message;
  * @param attempt another one each time that the queue hands a message out and waits for an answer; 0: it does not wait
  * @param acquiredCount how often it was delivered before and came back, as far as its queue remembers; or {@link #POSSIBLY_ACQUIRED}
  * @param deliveryCount how often of these that was a failure
+ * @param bucket its bucket in an elastic queue; else {@link #NO_BUCKET}
  */
-public record Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount) {
+public record Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount, int bucket) {
     /** It may have been delivered before a crash or a failover. That marks it as redelivered, and counts nothing. */
     public static final int POSSIBLY_ACQUIRED = -1;
+
+    public static final int NO_BUCKET = -1;
+
+    /** A delivery without a bucket. */
+    public Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount) {
+        this(message, position, attempt, acquiredCount, deliveryCount, NO_BUCKET);
+    }
 
     /** How often it is known to have come back. */
     public int returns() {
@@ -29,7 +37,8 @@ public record Delivery(Message message, long position, int attempt, int acquired
                         position,
                         attempt,
                         acquiredCount,
-                        deliveryCount);
+                        deliveryCount,
+                        bucket);
     }
 
     /** Whether it was delivered before and came back. */

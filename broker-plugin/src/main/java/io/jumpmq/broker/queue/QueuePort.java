@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.elastic.ElasticFigures;
+import io.jumpmq.broker.elastic.ElasticSnapshot;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -123,6 +125,16 @@ public interface QueuePort {
     /** As {@link #stat}, for operators: it does not wait for a queue that has no leader. */
     default void statNow(Loop from, Receiver<QueueReply<QueueStat>> answer) {
         stat(from, answer);
+    }
+
+    /** Describes the members and buckets of an elastic queue that runs on this node. Any other queue is unreachable for this. */
+    default void snapshot(Loop from, Receiver<QueueReply<ElasticSnapshot>> answer) {
+        from.send(from, answer, new QueueReply.Unreachable<>());
+    }
+
+    /** The statistics of an elastic queue that runs on this node; null for any other queue. Any thread; a moment old. */
+    default @Nullable ElasticFigures elasticFigures() {
+        return null;
     }
 
     /** How it stands. Any thread; the numbers are a moment old, and need not be of the same moment. */

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.elastic.ElasticSettings;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *     {@link Integer#MAX_VALUE}: any number of times
  * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery; empty: as long as the server says,
  *     0: for ever
+ * @param elastic null unless it spreads keys over its consumers
  */
 public record QueueSettings(
         boolean quorum,
@@ -39,7 +41,44 @@ public record QueueSettings(
         int maxPriority,
         OptionalInt deliveryLimit,
         boolean singleActiveConsumer,
-        OptionalLong consumerTimeoutMillis) {
+        OptionalLong consumerTimeoutMillis,
+        @Nullable ElasticSettings elastic) {
+
+    /** A queue that is not elastic. */
+    public QueueSettings(
+            boolean quorum,
+            boolean durable,
+            boolean autoDelete,
+            OptionalLong messageTtlMillis,
+            OptionalLong expiresMillis,
+            OptionalLong maxLength,
+            OptionalLong maxLengthBytes,
+            Overflow overflow,
+            @Nullable String deadLetterExchange,
+            @Nullable String deadLetterRoutingKey,
+            boolean deadLettersAtLeastOnce,
+            int maxPriority,
+            OptionalInt deliveryLimit,
+            boolean singleActiveConsumer,
+            OptionalLong consumerTimeoutMillis) {
+        this(
+                quorum,
+                durable,
+                autoDelete,
+                messageTtlMillis,
+                expiresMillis,
+                maxLength,
+                maxLengthBytes,
+                overflow,
+                deadLetterExchange,
+                deadLetterRoutingKey,
+                deadLettersAtLeastOnce,
+                maxPriority,
+                deliveryLimit,
+                singleActiveConsumer,
+                consumerTimeoutMillis,
+                null);
+    }
 
     /** What is dropped or refused when a queue is full. */
     public enum Overflow {

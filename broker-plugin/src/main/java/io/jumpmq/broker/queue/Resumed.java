@@ -20,4 +20,12 @@ public record Resumed(long epoch, long nextPosition, List<Long> consumers, List<
     public static boolean isGranted(int attempt) {
         return attempt != REFUSED && attempt != GONE;
     }
+
+    /**
+     * Whether a granted attempt only holds a bucket, because the elastic queue does not have the message. It is settled and claimed
+     * like any other, but the message may be published and delivered again.
+     */
+    public static boolean holdsBucketOnly(int attempt) {
+        return attempt < GONE;
+    }
 }

@@ -32,10 +32,16 @@ public record Resumption(
      *
      * @param epoch the {@link Resumed#epoch} of the leader that delivered it or last granted the claim
      * @param consumer the index of the consumer whose prefetch it counts against, or {@link #NO_CONSUMER}
+     * @param bucket the {@link Delivery#bucket} while the client has not settled it; else {@link Delivery#NO_BUCKET}
      */
-    public record Claim(long epoch, long position, int consumer) {
+    public record Claim(long epoch, long position, int consumer, int bucket) {
         /** It was fetched, deferred or settled, or its consumer has left. */
         public static final int NO_CONSUMER = -1;
+
+        /** A claim without a bucket. */
+        public Claim(long epoch, long position, int consumer) {
+            this(epoch, position, consumer, Delivery.NO_BUCKET);
+        }
     }
 
     /**

@@ -1,6 +1,8 @@
 package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.elastic.ElasticFigures;
+import io.jumpmq.broker.elastic.ElasticSnapshot;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -317,6 +319,16 @@ public final class FailoverQueue implements QueuePort {
         } else {
             on(from).requests.sendUntilAnswered((leader, reply) -> leader.stat(from, reply), answer);
         }
+    }
+
+    @Override
+    public void snapshot(Loop from, Receiver<QueueReply<ElasticSnapshot>> answer) {
+        route.port().snapshot(from, answer);
+    }
+
+    @Override
+    public @Nullable ElasticFigures elasticFigures() {
+        return route.port().elasticFigures();
     }
 
     @Override
