@@ -78,7 +78,8 @@ class ReplicaLogTest {
                     random.nextInt(4) == 0 ? DeathReason.EXPIRED : null,
                     true,
                     random.nextBoolean(),
-                    random.nextBoolean() ? null : new Stamp(random.nextLong(), states.size(), -1));
+                    random.nextBoolean() ? null : new Stamp(random.nextLong(), states.size(), -1),
+                    random.nextBoolean() ? Stored.NO_BUCKET : random.nextInt(1 << 16));
         }
 
         /** A put or the deletion of a range. */
@@ -119,7 +120,8 @@ class ReplicaLogTest {
                                     other.death(),
                                     true,
                                     old.annotated(),
-                                    old.stamp()));
+                                    old.stamp(),
+                                    old.bucket()));
                     replica.call(log -> log.setState(position, other.deliveryCount(), other.death()));
                 }
             }
@@ -215,6 +217,7 @@ class ReplicaLogTest {
                 List<Boolean> safe = replica.safe();
                 assertThat(replica.contents()).as("seed %d", seed).isEqualTo(history.last());
                 assertInventory(replica.inventory(), history.now);
+                assertBuckets(replica, history.now);
                 replica.disk.room(UNLIMITED);
                 for (int i = 0; i < 10_000 && safe.isEmpty(); i++) {
                     replica.step();
@@ -223,8 +226,23 @@ class ReplicaLogTest {
                 replica = restarted(replica);
                 assertThat(replica.contents()).as("seed %d", seed).isEqualTo(history.last());
                 assertInventory(replica.inventory(), history.now);
+                assertBuckets(replica, history.now);
             }
         }
+    }
+
+    private static void assertBuckets(SteppedReplica replica, NavigableMap<Long, Stored> expected) {
+        assertThat(replica.buckets())
+                .containsExactlyElementsOf(expected.values().stream()
+                        .filter(one -> one.death() == null && one.bucket() != Stored.NO_BUCKET)
+                        .map(one -> one.position() + " in " + one.bucket())
+                        .toList());
+        long[] backwards =
+                expected.descendingKeySet().stream().mapToLong(Long::longValue).toArray();
+        assertThat(replica.load(Integer.MAX_VALUE, backwards).messages())
+                .map(SteppedReplica::describe)
+                .isEqualTo(
+                        expected.values().stream().map(SteppedReplica::describe).toList());
     }
 
     private static void assertInventory(Inventory inventory, NavigableMap<Long, Stored> expected) {

@@ -57,6 +57,10 @@ final class CatchUp {
         List<Runnable> records = release();
         difference.surplus().forEach(range -> follower.deleteRange(range.first(), range.last()));
         difference.states().forEach(follower::setState);
+        byte[] table = own.table();
+        if (table != null) {
+            follower.saveTable(table);
+        }
         missing = difference.missing();
         if (!missing.isEmpty()) {
             highest = missing.last();

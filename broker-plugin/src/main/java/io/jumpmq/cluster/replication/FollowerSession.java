@@ -234,6 +234,14 @@ final class FollowerSession {
         }
     }
 
+    void saveTable(byte[] table) {
+        if (isHolding()) {
+            hold(() -> saveTable(table));
+        } else if (isAccepted()) {
+            lane.sendTable(id, table);
+        }
+    }
+
     private boolean isHolding() {
         CatchUp current = catchUp;
         return current != null && current.isHolding();

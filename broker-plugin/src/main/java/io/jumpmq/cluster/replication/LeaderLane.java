@@ -171,6 +171,11 @@ final class LeaderLane implements LaneHandler {
         endRecord(Long.BYTES * 3);
     }
 
+    void sendTable(int session, byte[] table) {
+        Wire.writeBytes(begin(Protocol.Request.TABLE, session), table);
+        endRecord(table.length);
+    }
+
     void ping() {
         if (isOpen) {
             begin(Protocol.Request.PING, 0);

@@ -149,6 +149,9 @@ final class ReplicatingLog implements MessageLog {
     @Override
     public void saveTable(byte[] table) {
         local.saveTable(table);
+        for (FollowerSession follower : leadership.sessions()) {
+            follower.saveTable(table);
+        }
     }
 
     private int ownTicket(int ticket) {
