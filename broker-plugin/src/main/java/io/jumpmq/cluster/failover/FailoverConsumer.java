@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.failover;
 
+import io.jumpmq.broker.elastic.MemberOptions;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.ConsumeOutcome;
 import io.jumpmq.broker.queue.Delivery;
@@ -10,6 +11,7 @@ import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.cluster.failover.Attachment.Phase;
 import io.jumpmq.metrics.DropReason;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,7 @@ final class FailoverConsumer {
     final long number;
     private final OriginQueue owner;
     private final Subscription terms;
+    private final MemberOptions member;
     private final Subscriber subscriber;
     private final long subscribedMillis;
 
@@ -49,10 +52,18 @@ final class FailoverConsumer {
         this.owner = owner;
         this.number = number;
         this.terms = terms;
+        this.member = owner.queue.record().settings().elastic() == null
+                ? terms.member()
+                : terms.member().withToken(token());
         this.subscriber = subscriber;
         this.subscribedMillis = owner.loop.wallMillis();
         this.needsCredit = terms.needsCredit();
         this.usesCredit = terms.needsCredit();
+    }
+
+    /** Identifies it to every leader of an elastic queue, so that it keeps its buckets without a member id. Never 0. */
+    private long token() {
+        return new SplittableRandom(owner.origin.origin.id() + number).nextLong() | 1;
     }
 
     boolean isAccepted() {
@@ -154,7 +165,7 @@ final class FailoverConsumer {
 
     private Subscription terms(boolean withCredit) {
         return new Subscription(
-                terms.tag(), terms.noAck(), terms.exclusive(), terms.prefetch(), withCredit, terms.priority());
+                terms.tag(), terms.noAck(), terms.exclusive(), terms.prefetch(), withCredit, terms.priority(), member);
     }
 
     // The end.

@@ -29,6 +29,7 @@ final class Settlements {
     /** A delivery. It does not keep the message. */
     static final class Held {
         private final long position;
+        private final int bucket;
         private int attempt;
 
         /** Whose prefetch it counts against. */
@@ -46,8 +47,12 @@ final class Settlements {
         /** Whether a leader has refused the claim to it, so that its settlement means nothing. */
         private boolean isVoid;
 
+        /** Whether the leader lacks the message, so that its settlement only frees its bucket. */
+        private boolean holdsBucketOnly;
+
         private Held(Delivery delivery, @Nullable FailoverConsumer consumer) {
             this.position = delivery.position();
+            this.bucket = delivery.bucket();
             this.attempt = delivery.attempt();
             this.consumer = consumer;
         }
@@ -85,7 +90,13 @@ final class Settlements {
             stub = new Message("", EMPTY, message.header(), EMPTY);
         }
         int attempt = (int) unsettled.add(new Held(delivery, consumer));
-        return new Delivery(message, delivery.position(), attempt, delivery.acquiredCount(), delivery.deliveryCount());
+        return new Delivery(
+                message,
+                delivery.position(),
+                attempt,
+                delivery.acquiredCount(),
+                delivery.deliveryCount(),
+                delivery.bucket());
     }
 
     private long tagOf(Delivery delivery) {
@@ -199,7 +210,7 @@ final class Settlements {
     // Safety.
 
     private void sent(Held held, Settlement how) {
-        if (!how.isFinal()) {
+        if (!how.isFinal() || held.holdsBucketOnly) {
             report(held, false);
             return;
         }
@@ -262,7 +273,10 @@ final class Settlements {
         consumers.forEach(consumer -> indexes.put(consumer, indexes.size()));
         return claimed.stream()
                 .map(held -> new Resumption.Claim(
-                        epoch, held.position, indexes.getOrDefault(held.consumer, Resumption.Claim.NO_CONSUMER)))
+                        epoch,
+                        held.position,
+                        indexes.getOrDefault(held.consumer, Resumption.Claim.NO_CONSUMER),
+                        held.how == null ? held.bucket : Delivery.NO_BUCKET))
                 .toList();
     }
 
@@ -283,6 +297,7 @@ final class Settlements {
             Held held = claimed.get(i);
             held.attempt = answer.attempts().get(i);
             held.isVoid = !Resumed.isGranted(held.attempt);
+            held.holdsBucketOnly = answer.bucketOnly().contains(i);
             if (held.isVoid) {
                 continue;
             }

@@ -335,10 +335,7 @@ final class HomeLane implements LaneHandler {
 
     /** Reads a message that was handed out. */
     Delivery delivery(ByteBuf in, boolean noAck) {
-        long position = in.readLong();
-        int acquired = in.readByte();
-        int count = in.readInt();
-        return new Delivery(reader.read(in), position, noAck ? 0 : nextAttempt(), acquired, count);
+        return DeliveryCodec.read(in, noAck ? 0 : nextAttempt(), reader);
     }
 
     private int nextAttempt() {

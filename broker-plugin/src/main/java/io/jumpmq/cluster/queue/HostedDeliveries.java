@@ -242,11 +242,7 @@ final class HostedDeliveries {
         if (!noAck) {
             held.add(new Held(queue, delivery));
         }
-        out.writeLong(delivery.position());
-        int acquired = Math.min(delivery.acquiredCount(), Byte.MAX_VALUE);
-        out.writeByte(outbox.speaksVersion3() ? acquired : Math.abs(acquired)); // Earlier versions know only counts.
-        out.writeInt(delivery.deliveryCount());
-        writer.write(out, delivery.message());
+        DeliveryCodec.write(out, delivery, outbox.speaksVersion3(), writer);
     }
 
     void endTurn() {

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.elastic.MemberOptions;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.Origin;
 import io.jumpmq.broker.queue.Resumed;
@@ -8,11 +9,23 @@ import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.IntSupplier;
 
 /** Encodes a {@link Resumption} and its answer. Consumers are known by their numbers on the origin's node. */
 final class ResumptionCodec {
+    /** The flags of a subscription. Earlier versions read a boolean, and have no elastic queues. */
+    private static final int NO_ACK = 1;
+
+    private static final int HAS_MEMBER = 2;
+
+    // The outcomes of a claim, beside those of Resumed.
+    private static final int GRANTED = 1;
+    private static final int BUCKET_ONLY = 2;
+
     /**
      * A resumption as it arrives.
      *
@@ -45,7 +58,10 @@ final class ResumptionCodec {
         }
         out.writeInt(resumption.claims().size());
         for (Resumption.Claim claim : resumption.claims()) {
-            out.writeLong(claim.epoch()).writeLong(claim.position()).writeInt(claim.consumer());
+            out.writeLong(claim.epoch())
+                    .writeLong(claim.position())
+                    .writeInt(claim.consumer())
+                    .writeInt(claim.bucket());
         }
     }
 
@@ -61,30 +77,54 @@ final class ResumptionCodec {
         }
         List<Resumption.Claim> claims = new ArrayList<>();
         for (int left = in.readInt(); left > 0; left--) {
-            claims.add(new Resumption.Claim(in.readLong(), in.readLong(), in.readInt()));
+            claims.add(new Resumption.Claim(in.readLong(), in.readLong(), in.readInt(), in.readInt()));
         }
         return new Received(origin, lane, outlivesLane, resendFrom, consumers, claims);
     }
 
     static void write(ByteBuf out, Subscription terms) {
         Wire.writeString(out, terms.tag());
-        out.writeBoolean(terms.noAck());
+        boolean hasMember = !terms.member().equals(MemberOptions.DEFAULT);
+        out.writeByte((terms.noAck() ? NO_ACK : 0) | (hasMember ? HAS_MEMBER : 0));
         out.writeBoolean(terms.exclusive());
         out.writeInt(terms.prefetch());
         out.writeBoolean(terms.needsCredit());
         out.writeInt(terms.priority());
+        if (hasMember) {
+            Wire.writeString(out, Objects.requireNonNullElse(terms.member().id(), ""));
+            out.writeInt(terms.member().weight()).writeLong(terms.member().token());
+        }
     }
 
     static Subscription readTerms(ByteBuf in) {
+        String tag = Wire.readString(in);
+        int flags = in.readByte();
         return new Subscription(
-                Wire.readString(in), in.readBoolean(), in.readBoolean(), in.readInt(), in.readBoolean(), in.readInt());
+                tag,
+                (flags & NO_ACK) != 0,
+                in.readBoolean(),
+                in.readInt(),
+                in.readBoolean(),
+                in.readInt(),
+                (flags & HAS_MEMBER) == 0 ? MemberOptions.DEFAULT : readMember(in));
+    }
+
+    private static MemberOptions readMember(ByteBuf in) {
+        String id = Wire.readString(in);
+        int weight = in.readInt();
+        Wire.require(weight >= 1 && weight <= MemberOptions.MAX_WEIGHT, "a member's weight is out of range");
+        return new MemberOptions(id.isEmpty() ? null : id, weight, in.readLong());
     }
 
     /** Says only what was granted: the origin has its own numbers, and both ends count a granted claim as a delivery. */
     static void write(ByteBuf out, Resumed resumed) {
         out.writeLong(resumed.epoch()).writeLong(resumed.nextPosition());
         resumed.consumers().forEach(number -> out.writeBoolean(number != Resumed.REFUSED));
-        resumed.attempts().forEach(attempt -> out.writeByte(Resumed.isGranted(attempt) ? 1 : attempt));
+        for (int i = 0; i < resumed.attempts().size(); i++) {
+            int attempt = resumed.attempts().get(i);
+            int granted = resumed.bucketOnly().contains(i) ? BUCKET_ONLY : GRANTED;
+            out.writeByte(Resumed.isGranted(attempt) ? granted : attempt);
+        }
     }
 
     /** @param nextAttempt numbers a granted claim */
@@ -96,10 +136,14 @@ final class ResumptionCodec {
             consumers.add(in.readBoolean() ? number : Resumed.REFUSED);
         }
         List<Integer> attempts = new ArrayList<>();
+        Set<Integer> bucketOnly = new HashSet<>();
         for (int i = 0; i < claims; i++) {
             int outcome = in.readByte();
             attempts.add(Resumed.isGranted(outcome) ? nextAttempt.getAsInt() : outcome);
+            if (outcome == BUCKET_ONLY) {
+                bucketOnly.add(i);
+            }
         }
-        return new Resumed(epoch, nextPosition, consumers, attempts);
+        return new Resumed(epoch, nextPosition, consumers, attempts, bucketOnly);
     }
 }

@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.ReplyAddresses;
+import io.jumpmq.broker.catalog.ConsumerMember;
 import io.jumpmq.broker.catalog.ConsumerPriority;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
@@ -118,7 +119,8 @@ final class ChannelConsuming {
                 consume.exclusive(),
                 consumerPrefetch,
                 prefetch.isLimited(),
-                ConsumerPriority.of(consume.arguments(), queue));
+                ConsumerPriority.of(consume.arguments(), queue),
+                ConsumerMember.of(consume.arguments()::get, queue));
         Method answer = consume.nowait() ? null : new Method.BasicConsumeOk(tag);
         Receiver<ConsumeOutcome> outcomes =
                 connection.awaiting(channel.number(), outcome -> onOutcome(tag, queue, outcome, answer));

@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.Objects;
 import org.apache.qpid.proton.amqp.Binary;
 import org.apache.qpid.proton.amqp.Symbol;
-import org.apache.qpid.proton.amqp.UnsignedLong;
 import org.apache.qpid.proton.amqp.messaging.Accepted;
 import org.apache.qpid.proton.amqp.messaging.Modified;
 import org.apache.qpid.proton.amqp.messaging.Rejected;
@@ -48,8 +47,6 @@ import org.jspecify.annotations.Nullable;
 final class ConsumingLink implements LinkMachine, Subscriber {
     /** Written bytes are told to the queue once they are this much, not for each message. */
     private static final int RETURN_AT_BYTES = QueuePort.WINDOW_BYTES / 4;
-
-    private static final Symbol PRIORITY = Symbol.valueOf("rabbitmq:priority");
 
     /** What a client may say of a delivery. */
     private static final Symbol[] OUTCOMES = {
@@ -122,20 +119,17 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         this.presettled = link.getRemoteSenderSettleMode() == SenderSettleMode.SETTLED;
         // A message that may prove too large stays in its queue until it is written.
         boolean noAck = presettled && !maxMessageSize.isLimited();
-        this.terms = new Subscription(link.getName(), noAck, false, 0, true, priority(link));
+        this.terms = new Subscription(
+                link.getName(),
+                noAck,
+                false,
+                0,
+                true,
+                ConsumerProperties.priority(link),
+                ConsumerProperties.member(link, record));
         this.subscribed = session.connection().awaited(() -> {});
         this.number = queue.subscribe(loop, terms, this);
         this.credit = new LinkCredit(link, (count, drain) -> queue.credit(loop, this.number, count, drain));
-    }
-
-    private static int priority(Sender link) {
-        Object priority = link.getRemoteProperties() == null
-                ? null
-                : link.getRemoteProperties().get(PRIORITY);
-        if (priority instanceof UnsignedLong unsigned) {
-            return (int) unsigned.bigIntegerValue().doubleValue();
-        }
-        return priority instanceof Number number ? (int) number.doubleValue() : 0; // The cast saturates.
     }
 
     @Override

@@ -1,0 +1,72 @@
+package io.jumpmq.broker.catalog;
+
+import static io.jumpmq.broker.elastic.MemberOptions.ANONYMOUS_PREFIX;
+import static io.jumpmq.broker.elastic.MemberOptions.MAX_ID_BYTES;
+import static io.jumpmq.broker.elastic.MemberOptions.MAX_WEIGHT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.elastic.MemberOptions;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.LongString;
+import io.jumpmq.value.ReplyCode;
+import java.util.Arrays;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A consumer's arguments {@code x-member-id} and {@code x-weight}. Only an elastic queue reads them. */
+public final class ConsumerMember {
+    private static final String ID = "x-member-id";
+    private static final String WEIGHT = "x-weight";
+
+    private ConsumerMember() {}
+
+    /**
+     * The options that a consumer asks for.
+     *
+     * @param arguments returns the value of a name, typed as in a field table; null if there is none
+     * @throws AmqpException PRECONDITION_FAILED if a value is invalid
+     */
+    public static MemberOptions of(Function<String, @Nullable Object> arguments, QueueRecord queue) {
+        if (queue.settings().elastic() == null) {
+            return MemberOptions.DEFAULT;
+        }
+        Object id = arguments.apply(ID);
+        Object weight = arguments.apply(WEIGHT);
+        return new MemberOptions(
+                id == null ? null : id(id, queue),
+                weight == null ? MemberOptions.DEFAULT.weight() : weight(weight, queue),
+                0);
+    }
+
+    private static int weight(Object value, QueueRecord queue) {
+        String range = "expected an integer from 1 to " + MAX_WEIGHT;
+        if (!(value instanceof Number number) || !Inequivalence.isInteger(value)) {
+            throw invalid(WEIGHT, queue, range + ", got a value of another type");
+        } else if (number.longValue() < 1 || number.longValue() > MAX_WEIGHT) {
+            throw invalid(WEIGHT, queue, range + ", got " + number);
+        }
+        return number.intValue();
+    }
+
+    private static String id(Object value, QueueRecord queue) {
+        if (!(value instanceof LongString string)) {
+            throw invalid(ID, queue, "expected a string");
+        }
+        byte[] bytes = string.bytes();
+        if (bytes.length == 0 || bytes.length > MAX_ID_BYTES) {
+            throw invalid(ID, queue, "expected 1 to " + MAX_ID_BYTES + " bytes, got " + bytes.length);
+        }
+        String id = string.toString();
+        if (!Arrays.equals(id.getBytes(UTF_8), bytes) || id.chars().anyMatch(Character::isISOControl)) {
+            throw invalid(ID, queue, "expected UTF-8 text without control characters");
+        } else if (id.startsWith(ANONYMOUS_PREFIX)) {
+            throw invalid(ID, queue, "the prefix '" + ANONYMOUS_PREFIX + "' is reserved for anonymous members");
+        }
+        return id;
+    }
+
+    private static AmqpException invalid(String name, QueueRecord queue, String reason) {
+        return new AmqpException(
+                ReplyCode.PRECONDITION_FAILED, "invalid arg '" + name + "' for " + queue + ": " + reason);
+    }
+}

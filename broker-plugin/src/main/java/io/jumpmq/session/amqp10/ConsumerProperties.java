@@ -1,0 +1,47 @@
+package io.jumpmq.session.amqp10;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.catalog.ConsumerMember;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.elastic.MemberOptions;
+import io.jumpmq.value.LongString;
+import org.apache.qpid.proton.amqp.Symbol;
+import org.apache.qpid.proton.amqp.UnsignedByte;
+import org.apache.qpid.proton.amqp.UnsignedInteger;
+import org.apache.qpid.proton.amqp.UnsignedLong;
+import org.apache.qpid.proton.amqp.UnsignedShort;
+import org.apache.qpid.proton.engine.Sender;
+import org.jspecify.annotations.Nullable;
+
+/** The properties of a consumer's attach, which stand for the arguments of {@code basic.consume}. */
+final class ConsumerProperties {
+    private ConsumerProperties() {}
+
+    static int priority(Sender link) {
+        Object priority = get(link, "rabbitmq:priority");
+        return priority instanceof Number number ? (int) number.doubleValue() : 0; // The cast saturates.
+    }
+
+    /** See {@link ConsumerMember#of}. */
+    static MemberOptions member(Sender link, QueueRecord queue) {
+        return ConsumerMember.of(name -> get(link, name), queue);
+    }
+
+    /** Integers and text have the types of a field table. */
+    private static @Nullable Object get(Sender link, String name) {
+        Object value = link.getRemoteProperties() == null
+                ? null
+                : link.getRemoteProperties().get(Symbol.valueOf(name));
+        if (value instanceof UnsignedLong unsigned) {
+            return unsigned.longValue() < 0 ? Long.MAX_VALUE : unsigned.longValue();
+        } else if (value instanceof UnsignedInteger
+                || value instanceof UnsignedShort
+                || value instanceof UnsignedByte) {
+            return ((Number) value).longValue();
+        } else if (value instanceof String || value instanceof Symbol) {
+            return new LongString(value.toString().getBytes(UTF_8));
+        }
+        return value;
+    }
+}

@@ -1,0 +1,72 @@
+package io.jumpmq.cluster.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.elastic.MemberOptions;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.Resumed;
+import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.cluster.link.MessageReader;
+import io.jumpmq.cluster.link.MessageWriter;
+import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.value.MessageProperties;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What elastic queues add to the lanes arrives, and the records of other queues stay as earlier releases read them. */
+class ElasticCodecsTest {
+    private static final Message MESSAGE =
+            BasicFormat.INSTANCE.message("", new byte[0], MessageProperties.NONE, new byte[1]);
+
+    private final ByteBuf wire = Unpooled.buffer();
+
+    @Test
+    void aPlainSubscriptionAndDeliveryKeepTheirEncoding() {
+        ResumptionCodec.write(wire, new Subscription("t", true, false, 7, true, 3));
+        assertThat(ByteBufUtil.hexDump(wire)).isEqualTo("0000000174" + "01" + "00" + "00000007" + "01" + "00000003");
+
+        DeliveryCodec.write(wire.clear(), new Delivery(MESSAGE, 9, 1, 2, 3), false, new MessageWriter());
+        ByteBuf message = Unpooled.buffer();
+        new MessageWriter().write(message, MESSAGE);
+        assertThat(ByteBufUtil.hexDump(wire))
+                .isEqualTo("0000000000000009" + "02" + "00000003" + ByteBufUtil.hexDump(message));
+    }
+
+    @Test
+    void memberOptionsArrive() {
+        for (MemberOptions member : List.of(new MemberOptions("pöd-0", 10_000, 0), new MemberOptions(null, 1, -5))) {
+            Subscription terms = new Subscription("t", member.id() == null, false, 7, true, 3, member);
+            ResumptionCodec.write(wire, terms);
+            assertThat(ResumptionCodec.readTerms(wire)).isEqualTo(terms);
+            assertThat(wire.isReadable()).isFalse();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {Delivery.NO_BUCKET, 0, 65_535})
+    void aDeliveryKeepsItsBucket(int bucket) {
+        DeliveryCodec.write(wire, new Delivery(MESSAGE, 9, 1, 2, 3, bucket), true, new MessageWriter());
+
+        Delivery read = DeliveryCodec.read(wire, 4, new MessageReader(List.of(BasicFormat.INSTANCE)));
+
+        assertThat(read).isEqualTo(new Delivery(read.message(), 9, 4, 2, 3, bucket));
+        assertThat(wire.isReadable()).isFalse();
+    }
+
+    @Test
+    void aClaimThatOnlyHoldsItsBucketIsKnownWhateverNumbersTheLaneGives() {
+        ResumptionCodec.write(wire, new Resumed(1, 2, List.of(), List.of(7, Resumed.GONE, -2, Resumed.REFUSED)));
+
+        Resumed read = ResumptionCodec.readResumed(wire, List.of(), 4, new AtomicInteger(-100)::incrementAndGet);
+
+        assertThat(read.attempts()).containsExactly(-99, Resumed.GONE, -98, Resumed.REFUSED);
+        assertThat(read.bucketOnly()).containsExactly(2);
+    }
+}
