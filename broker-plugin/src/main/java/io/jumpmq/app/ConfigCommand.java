@@ -53,7 +53,7 @@ final class ConfigCommand implements Callable<Integer> {
             @Parameters(paramLabel = "FILE", description = "The configuration file, or a directory of them.")
                     Path file) {
         Map<String, String> environment = System.getenv();
-        Settings settings = ServerCommand.sources(file, environment).buildLeniently();
+        Settings settings = ProcessOptions.sources(file, environment).buildLeniently();
         Set<String> warnings = new LinkedHashSet<>(settings.warnings());
         List<String> errors = run(new ConfigCheck(settings, environment), warnings);
         print("error", errors);

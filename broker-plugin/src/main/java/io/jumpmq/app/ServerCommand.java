@@ -1,7 +1,6 @@
 package io.jumpmq.app;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.ConfigException;
 import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
@@ -18,7 +17,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -31,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code jumpmq server}: serves until it is told to stop. */
@@ -74,69 +73,15 @@ final class ServerCommand implements Callable<Integer> {
     /** What is on its way to the disk takes at most this part of the heap. */
     private static final int UNFLUSHED_HEAP_DIVISOR = 16;
 
-    private static final String CONFIG_VARIABLE = "JUMPMQ_CONFIG_FILE";
-
-    @Option(names = "--config", paramLabel = "FILE", description = "Configuration file, in rabbitmq.conf format.")
-    private @Nullable Path config;
-
-    @Option(names = "--port", paramLabel = "PORT", description = "AMQP port. Default: 5672; 0 picks a free port.")
-    private @Nullable String port;
-
-    @Option(
-            names = "--host",
-            paramLabel = "ADDRESS",
-            description = "Address that all listeners bind to. Default: all interfaces.")
-    private @Nullable String host;
+    @Mixin
+    private ProcessOptions options = new ProcessOptions();
 
     @Option(names = "--data-dir", paramLabel = "DIRECTORY", description = "Data directory. Default: ./data.")
     private @Nullable String dataDirectory;
 
-    @Option(
-            names = "--plugins-dir",
-            paramLabel = "DIRECTORY",
-            description = "Directory of plugin jars. Default: 'plugins' next to the data directory, if it exists.")
-    private @Nullable String pluginsDirectory;
-
-    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Overrides one setting; may be repeated.")
-    private Map<String, String> set = new LinkedHashMap<>();
-
-    @Option(
-            names = "--management-port",
-            paramLabel = "PORT",
-            description = "Port of the HTTP API and management UI. Default: 15672; 'none' disables them.")
-    private @Nullable String managementPort;
-
-    @Option(
-            names = "--prometheus-port",
-            paramLabel = "PORT",
-            description = "Port of the Prometheus metrics. Default: 15692; 'none' disables them.")
-    private @Nullable String prometheusPort;
-
-    @Option(names = "--node-name", paramLabel = "NAME", description = "Node name. Default: jumpmq@HOSTNAME.")
-    private @Nullable String nodeName;
-
-    @Option(
-            names = "--cluster-port",
-            paramLabel = "PORT",
-            description = "Port for inter-node traffic. Default: 25672 in a cluster, otherwise none.")
-    private @Nullable String clusterPort;
-
-    @Option(
-            names = "--cluster-secret-file",
-            paramLabel = "FILE",
-            description =
-                    "File with the secret shared by all cluster nodes; the first node creates it if it is missing.")
-    private @Nullable String clusterSecretFile;
-
-    @Option(
-            names = "--join",
-            paramLabel = "HOST:PORT",
-            description = "Cluster address of an existing node to join. Without it, a new node founds its own cluster.")
-    private @Nullable String join;
-
     @Override
     public Integer call() {
-        return serve(this::settings, host, UnaryOperator.identity());
+        return serve(this::settings, options.host(), UnaryOperator.identity());
     }
 
     /**
@@ -230,42 +175,10 @@ final class ServerCommand implements Callable<Integer> {
         return REFUSED;
     }
 
-    /** The settings of the configuration files and of the environment. */
-    static Settings.Builder sources(@Nullable Path config, Map<String, String> environment) {
-        Settings.Builder settings = new Settings.Builder(environment);
-        String file = environment.getOrDefault(CONFIG_VARIABLE, environment.get("RABBITMQ_CONFIG_FILE"));
-        if (config != null) {
-            settings.file(config);
-        } else if (file != null) {
-            settings.file(Path.of(file));
-        }
-        String more = environment.get("RABBITMQ_CONFIG_FILES");
-        if (more != null) {
-            settings.file(Path.of(more));
-        }
-        return settings.environment();
-    }
-
     private Settings settings() {
-        Settings.Builder settings = sources(config, System.getenv());
-        set.forEach((key, value) -> settings.set("--set", key, value));
-        option(settings, "--data-dir", Options.DATA_DIRECTORY, dataDirectory);
-        option(settings, "--plugins-dir", Options.PLUGINS_DIRECTORY, pluginsDirectory);
-        option(settings, "--management-port", Options.MANAGEMENT.port(), managementPort);
-        option(settings, "--prometheus-port", Options.PROMETHEUS.port(), prometheusPort);
-        option(settings, "--port", Options.TCP, port);
-        option(settings, "--node-name", Options.EXACT_NODE_NAME, nodeName);
-        option(settings, "--cluster-port", ClusterOptions.PORT, clusterPort);
-        option(settings, "--cluster-secret-file", ClusterOptions.SECRET_FILE, clusterSecretFile);
-        option(settings, "--join", ClusterOptions.JOIN, join);
+        Settings.Builder settings = options.sources();
+        ProcessOptions.apply(settings, "--data-dir", Options.DATA_DIRECTORY, dataDirectory);
         return settings.build();
-    }
-
-    static void option(
-            Settings.Builder settings, String name, io.jumpmq.config.Option<?> option, @Nullable String value) {
-        if (value != null) {
-            settings.set(name, option.key(), value);
-        }
     }
 
     /** A broker with the first virtual host and user, and the plugins: all that definitions may refer to. */
