@@ -77,7 +77,7 @@ final class RouterMembership implements Membership {
                 loops.loops(),
                 links,
                 clock::nowMillis);
-        queues = new ClusterQueues(incarnation, loops.loops(), formats, new RoutedLinks(links, router::forwarder));
+        queues = new ClusterQueues(incarnation, loops.loops(), formats, new RoutedLinks(links, router::routeVersion));
     }
 
     /** A node may connect before the constructor has returned. */
@@ -115,7 +115,7 @@ final class RouterMembership implements Membership {
         broker.attach(router);
         queues.serve(broker, name); // For the direct replies to this router's clients.
         join(report);
-        CompletableFuture<?> following = router.follow(connections);
+        CompletableFuture<?> following = router.follow(connections, broker.clusterLoad());
         report.at(() -> "loading the catalog (" + router.lastFailure() + ")");
         await(following);
     }

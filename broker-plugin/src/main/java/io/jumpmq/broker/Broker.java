@@ -74,7 +74,7 @@ public final class Broker {
         this.store = store;
         this.types = types;
         this.counters = new BrokerCounters(this.loops, placement.drops());
-        this.backpressure = new Backpressure(this.loops, memory, store);
+        this.backpressure = new Backpressure(this.loops, memory, store, () -> routers.congestion());
         this.commands = new CatalogActor(catalogLoop, incarnation, types, new Observer(), log);
         this.queues =
                 new QueueRegistry(incarnation, this.loops, commands, store, memory, backpressure, counters, placement);

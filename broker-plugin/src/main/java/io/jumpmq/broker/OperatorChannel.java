@@ -96,7 +96,7 @@ public final class OperatorChannel {
                 });
                 return;
             }
-            boolean routed = send(publisher, vhost, exchange, message, queues, user, (settled, outcome) -> {
+            send(publisher, vhost, exchange, message, queues, user, () -> done.complete(false), (settled, outcome) -> {
                 if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
                     done.completeExceptionally(new QueueUnreachableException("a queue behind " + exchange));
                 } else if (outcome == PublishOutcome.REFUSED) {
@@ -105,41 +105,37 @@ public final class OperatorChannel {
                     done.complete(true);
                 }
             });
-            if (!routed) {
-                done.complete(false);
-            }
         });
         return done;
     }
 
     private Publisher publisher(VirtualHost vhost) {
-        return new Publisher(
-                broker.catalog(),
-                broker.counters().drops(),
-                vhost,
-                home,
-                () -> null,
-                broker.routers().forwarder(home));
+        return broker.routers().publisher(broker, vhost, home, () -> null);
     }
 
-    /** Publishes a message; false: there is no queue for it, and nothing will be settled. */
-    private boolean send(
+    /** Publishes a message. Either its settlement is called, or {@code unroutable}. */
+    private void send(
             Publisher publisher,
             VirtualHost vhost,
             ExchangeRecord exchange,
             Message message,
             QueuePort[] queues,
             String user,
+            Runnable unroutable,
             Publication.Settlement settlement) {
         counters.published(false, message.bodyBytes());
         if (vhost.isTraced()) {
             firehose(vhost, user).published(message, Publisher.names(queues));
         }
-        if (!publisher.count(counters, exchange, queues, false, false)) {
-            return false;
+        if (queues.length == 0) {
+            publisher.sendUnrouted(counters, exchange, message, 0, settlement, () -> {
+                publisher.countUnroutable(counters, exchange, false, false);
+                unroutable.run();
+            });
+        } else {
+            Publisher.countRouted(counters, exchange, queues.length);
+            publisher.send(message, queues, 0, 0, settlement);
         }
-        publisher.send(message, queues, 0, 0, settlement);
-        return true;
     }
 
     /**
@@ -173,8 +169,17 @@ public final class OperatorChannel {
             }
             try {
                 QueuePort[] queues = publisher.route(move.exchange(), message);
-                boolean routed = send(
-                        publisher, move.vhost(), move.exchange(), message, queues, move.user(), (settled, outcome) -> {
+                Runnable unroutable =
+                        () -> putBack(queue, delivery, new Move.Outcome(moved, "no queue takes it from there"), done);
+                send(
+                        publisher,
+                        move.vhost(),
+                        move.exchange(),
+                        message,
+                        queues,
+                        move.user(),
+                        unroutable,
+                        (settled, outcome) -> {
                             if (outcome == PublishOutcome.ACCEPTED) {
                                 queue.port.settle(home, Settlement.ACK, delivery);
                                 move(queue, publisher, move, moved + 1, done);
@@ -182,9 +187,6 @@ public final class OperatorChannel {
                                 putBack(queue, delivery, new Move.Outcome(moved, whyNot(outcome)), done);
                             }
                         });
-                if (!routed) {
-                    putBack(queue, delivery, new Move.Outcome(moved, "no queue takes it from there"), done);
-                }
             } catch (AmqpException e) {
                 putBack(queue, delivery, new Move.Outcome(moved, e.getMessage()), done);
             }

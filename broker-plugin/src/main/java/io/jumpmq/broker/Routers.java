@@ -1,10 +1,12 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.RouterState;
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.runtime.Forwarder;
+import io.jumpmq.broker.runtime.Publisher;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -37,18 +39,23 @@ public interface Routers {
         return null;
     }
 
-    /** On a node: no ring has changed after this entry of the log. */
-    default long ringIndex() {
+    /** On a node: no route has changed after this entry of the log. */
+    default long routeIndex() {
         return 0;
     }
 
-    /** On a router: why it must not take messages; empty if it may. */
-    default String whyCutOff() {
-        return "";
+    /** As {@link #routeIndex()}, for the exchanges of this name. */
+    default long routeIndex(String exchange) {
+        return 0;
     }
 
-    /** On a router: what all publishes of a loop pass through. Null on a node. */
-    default @Nullable Forwarder forwarder(Loop loop) {
-        return null;
+    /** Why this router can forward no more for now. Never on a node. */
+    default Congestion congestion() {
+        return Congestion.NONE;
+    }
+
+    /** A publisher for the clients of a loop. */
+    default Publisher publisher(Broker broker, VirtualHost vhost, Loop loop, Publisher.Watcher watcher) {
+        return new Publisher(broker.catalog(), broker.counters().drops(), vhost, loop, watcher);
     }
 }

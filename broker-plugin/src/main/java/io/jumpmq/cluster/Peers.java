@@ -10,6 +10,7 @@ import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.Links;
+import io.jumpmq.cluster.link.LoadCodec;
 import io.jumpmq.cluster.link.Wire;
 import io.microraft.model.message.RaftMessage;
 import io.netty.buffer.ByteBuf;

@@ -1,6 +1,7 @@
 package io.jumpmq.session;
 
 import io.jumpmq.broker.Authorization;
+import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Firehose;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -66,13 +67,8 @@ public abstract class Admitted implements Stage {
 
     /** A publisher for one of its channels or links. */
     public final Publisher newPublisher() {
-        return new Publisher(
-                context().broker().catalog(),
-                context().broker().counters().drops(),
-                vhost(),
-                context().loop(),
-                ackBarrier,
-                context().broker().routers().forwarder(context().loop()));
+        Broker broker = context().broker();
+        return broker.routers().publisher(broker, vhost(), context().loop(), ackBarrier);
     }
 
     /** Counts a delivery with automatic acknowledgement that could not be written to the client. */

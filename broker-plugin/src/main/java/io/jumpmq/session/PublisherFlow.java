@@ -4,7 +4,6 @@ import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.runtime.Forwarder;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -28,11 +27,6 @@ public final class PublisherFlow {
     private final HeldMemory memory;
     private final Consumer<String> alarms;
 
-    /** Null on a node. */
-    private final @Nullable Forwarder forwarder;
-
-    /** Why this router blocks all messages; empty if it does not, and on a node. */
-    private String cutOff = "";
     /** It publishes to this node. In a cluster that is forgotten after each read, unless the node is busy: the next may go elsewhere. */
     private boolean publishesHere;
 
@@ -72,7 +66,6 @@ public final class PublisherFlow {
         this.context = context;
         this.memory = memory;
         this.alarms = alarms;
-        this.forwarder = context.broker().routers().forwarder(context.loop());
         lookAtNode(); // Its first message may be in the read that opened it.
     }
 
@@ -88,7 +81,7 @@ public final class PublisherFlow {
 
     /** The alarm that forbids publishing to these queues now; empty: there is none. */
     public String alarmFor(QueuePort[] queues) {
-        return cutOff.isEmpty() ? HomeCongestion.alarmFor(queues, congestion) : cutOff;
+        return HomeCongestion.alarmFor(queues, congestion);
     }
 
     /**
@@ -116,10 +109,6 @@ public final class PublisherFlow {
 
     private void lookAtNode() {
         congestion = context.broker().backpressure().congestion();
-        if (forwarder != null) {
-            cutOff = context.broker().routers().whyCutOff();
-            congestion = congestion == Congestion.NONE && forwarder.isFull() ? Congestion.BUSY : congestion;
-        }
         if (context.broker().queues().isClustered()) {
             generalAlarm = memory.mayPark() ? "" : Congestion.MEMORY.reason();
         } else {
@@ -141,7 +130,7 @@ public final class PublisherFlow {
     /** It publishes to these queues: only who does is kept from it, and by nobody's congestion but that of their nodes. */
     public void publishing(Message message, QueuePort[] queues) {
         boolean throttled = false;
-        boolean isHere = queues.length == 0 || forwarder != null;
+        boolean isHere = queues.length == 0;
         for (QueuePort queue : queues) {
             throttled |= queue.isThrottled();
             isHere |= queue.isHere();

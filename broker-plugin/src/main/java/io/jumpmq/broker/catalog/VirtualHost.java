@@ -233,6 +233,11 @@ public final class VirtualHost {
             return queues;
         }
 
+        /** The exchanges that the last message passed, and its queues. */
+        public RouteBuffer<Destination> visited() {
+            return found;
+        }
+
         /** Whether another message with the same key, to the same exchange, goes the same way. */
         public boolean mayRepeat() {
             return mayRepeat;

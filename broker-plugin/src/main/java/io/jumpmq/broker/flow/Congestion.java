@@ -7,7 +7,8 @@ public enum Congestion {
     /** For a moment: the disk has not flushed what came. */
     BUSY(""),
     MEMORY("low on memory"),
-    DISK("low on disk");
+    DISK("low on disk"),
+    CUT_OFF("this router cannot reach a cluster node with quorum");
 
     private final String reason;
 

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.flow.Congestion;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Why publishers to a queue have to wait: another node, its leader or a follower, can take no more.
@@ -10,6 +11,14 @@ import io.jumpmq.broker.flow.Congestion;
 public record HomeCongestion(String alarm) {
     /** As much is on its way as may be. */
     public static final HomeCongestion BUSY = new HomeCongestion("");
+
+    /** Null for {@link Congestion#NONE}. */
+    public static @Nullable HomeCongestion of(Congestion congestion) {
+        if (congestion == Congestion.NONE) {
+            return null;
+        }
+        return congestion.isAlarm() ? new HomeCongestion(congestion.reason()) : BUSY;
+    }
 
     /**
      * The alarm that forbids publishing to these queues from a node in the given state; empty if there is none. The node's own alarm

@@ -35,7 +35,8 @@ public interface LeaderPort extends QueuePort {
      * Takes a message at most once, and answers with {@link Publication#answer}. By its number and the origin's last stamp, it is:
      *
      * <ul>
-     *   <li>above the stamp's number: enqueued or refused; marked as redelivered if it was {@linkplain NumberedPublish#resent resent};
+     *   <li>above the stamp's number, and {@linkplain NumberedPublish#isStale stale}: returned as {@link PublishOutcome#STALE};
+     *   <li>else, above the stamp's number: enqueued or refused; marked as redelivered if it was {@linkplain NumberedPublish#resent resent};
      *   <li>else, still in the queue or above the stamp's refused number: accepted once the log is safe;
      *   <li>else: refused.
      * </ul>

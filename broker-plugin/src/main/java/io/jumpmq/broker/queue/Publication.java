@@ -93,8 +93,15 @@ public final class Publication implements Sized {
             case UNREACHABLE -> UNREACHABLE;
             case STALE -> STALE;
             case UNKNOWN -> UNKNOWN;
+            case UNROUTABLE -> throw new IllegalArgumentException("a queue cannot answer " + outcome);
         };
         from.send(publisherLoop, answer, this);
+    }
+
+    /** Settles it at once, in place of the answers of its queues. On the publisher's loop. */
+    public void settle(PublishOutcome outcome, boolean isTaken) {
+        isInSomeQueue = isTaken;
+        settlement.settled(this, outcome);
     }
 
     private void answered(PublishOutcome outcome) {

@@ -5,6 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /** What became of a message that was published, the best first. */
 public enum PublishOutcome {
+    /** It has no queue. Only a publication that was made without queues gets this. */
+    UNROUTABLE,
     /** It is stored if it has to be. */
     ACCEPTED,
     /** A queue was deleted after the message was routed to it, and does not have the message. */
@@ -14,7 +16,7 @@ public enum PublishOutcome {
     /** A queue cannot be reached, and does not have the message. */
     UNREACHABLE,
 
-    /** A router sent it by a ring that has changed since; the queue does not have it. Only the router's forwarder sees this. */
+    /** A router sent it by a route that has changed since; the queue does not have it. The router sends it again. */
     STALE,
     /** The link to a queue was lost before it answered: nobody can tell whether it has the message. */
     UNKNOWN;
@@ -23,6 +25,7 @@ public enum PublishOutcome {
     public @Nullable DropReason dropReason() {
         return switch (this) {
             case ACCEPTED -> null;
+            case UNROUTABLE -> DropReason.UNROUTABLE;
             case DELETED -> DropReason.QUEUE_DELETED;
             case REFUSED -> DropReason.MAXLEN;
             case UNREACHABLE, STALE -> DropReason.UNREACHABLE;

@@ -9,9 +9,10 @@ import io.jumpmq.broker.queue.QueuePort;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether publishers must wait: for memory, for the store, or for overloaded loops. Any thread. */
+/** Decides whether publishers must wait: for memory, for the store, for overloaded loops, or on a router for the cluster. Any thread. */
 public final class Backpressure {
     /** Messages in flight to one loop above which publishers wait. */
     private static final int MAX_WAITING = 100_000;
@@ -22,10 +23,13 @@ public final class Backpressure {
     private final List<Loop> loops;
     private final MemoryBudget memory;
     private final MessageStore store;
+    private final Supplier<Congestion> forwarding;
     private final long maxWaitingBytes;
     private final List<Throttle> throttles;
 
-    public Backpressure(List<Loop> loops, MemoryBudget memory, MessageStore store) {
+    /** @param forwarding see {@link #forwarding} */
+    public Backpressure(List<Loop> loops, MemoryBudget memory, MessageStore store, Supplier<Congestion> forwarding) {
+        this.forwarding = forwarding;
         this.loops = loops;
         this.memory = memory;
         this.store = store;
@@ -52,7 +56,12 @@ public final class Backpressure {
                 return Congestion.BUSY;
             }
         }
-        return Congestion.NONE;
+        return forwarding();
+    }
+
+    /** Why this process can forward no more to other nodes. Only a router has such a limit. */
+    public Congestion forwarding() {
+        return forwarding.get();
     }
 
     /** Why a queue's node, this one or another, can take no more; null: it can. */
@@ -60,11 +69,8 @@ public final class Backpressure {
         if (!queue.isHere()) {
             return queue.congestion();
         }
-        Congestion here = congestion();
-        if (here.isAlarm()) {
-            return new HomeCongestion(here.reason());
-        }
-        return here == Congestion.BUSY ? HomeCongestion.BUSY : queue.congestion();
+        HomeCongestion here = HomeCongestion.of(congestion());
+        return here == null ? queue.congestion() : here;
     }
 
     /** The resource alarms in effect on this node. */

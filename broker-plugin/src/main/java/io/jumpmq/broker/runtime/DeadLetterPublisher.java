@@ -119,7 +119,7 @@ final class DeadLetterPublisher {
         return switch (worst) {
             case ACCEPTED -> null;
             case REFUSED -> DropReason.DEAD_LETTER_REFUSED;
-            case DELETED, UNREACHABLE, STALE, UNKNOWN -> DropReason.DEAD_LETTER_UNREACHABLE;
+            case UNROUTABLE, DELETED, UNREACHABLE, STALE, UNKNOWN -> DropReason.DEAD_LETTER_UNREACHABLE;
         };
     }
 

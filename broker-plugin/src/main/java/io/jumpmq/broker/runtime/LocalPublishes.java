@@ -76,6 +76,8 @@ final class LocalPublishes {
         } else if (history == null || !deletion.isOpen()) {
             stamps.forget(publish.origin()); // If its next publish were taken, this one would count as consumed.
             turnAway(publication);
+        } else if (publish.isStale() && history.isNew(publish.number())) {
+            publication.answer(loop, PublishOutcome.STALE);
         } else if (history.isNew(publish.number())) {
             Stamp stamp = history.next(publish.number());
             if (!core.publish(

@@ -14,30 +14,26 @@ import io.jumpmq.metrics.DropReason;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Brings messages to the queues of one virtual host: finds these, counts, hands over, and collects what they answer. Whoever
  * publishes has one: channels of all protocols, operators, queues for their dead letters. Belongs to one loop.
  */
-public final class Publisher {
+public class Publisher {
     /** Follows a publisher's messages until their queues have answered. */
     public interface Watcher {
         /** Called for each message. Returns what is to receive its outcome; null: this one is not followed. */
         Publication.@Nullable Settlement watch();
     }
 
-    /** The {@link Publication#unconfirmed} of a message whose answer only a forwarder waits for, so write-behind may take its time. */
-    private static final int UNAWAITED = 1 << 16;
+    private static final QueuePort[] NO_QUEUES = {};
 
     private final Catalog catalog;
     private final DropCounters drops;
     private final Watcher watcher;
     private final VirtualHost vhost;
     private final Loop loop;
-    private final @Nullable Forwarder forwarder;
-    private final Function<Message, QueuePort[]> currentRoute = this::currentRoute;
     private final VirtualHost.Routing routing = new VirtualHost.Routing();
 
     // Where the last message went, good for the same key while nothing has changed.
@@ -48,22 +44,11 @@ public final class Publisher {
 
     /** One that publishes from a loop. */
     public Publisher(Catalog catalog, DropCounters drops, VirtualHost vhost, Loop loop) {
-        this(catalog, drops, vhost, loop, () -> null, null);
+        this(catalog, drops, vhost, loop, () -> null);
     }
 
-    /**
-     * One whose messages are followed.
-     *
-     * @param forwarder null on a node
-     */
-    public Publisher(
-            Catalog catalog,
-            DropCounters drops,
-            VirtualHost vhost,
-            Loop loop,
-            Watcher watcher,
-            @Nullable Forwarder forwarder) {
-        this.forwarder = forwarder;
+    /** One whose messages are followed. */
+    public Publisher(Catalog catalog, DropCounters drops, VirtualHost vhost, Loop loop, Watcher watcher) {
         this.catalog = catalog;
         this.drops = drops;
         this.watcher = watcher;
@@ -107,25 +92,27 @@ public final class Publisher {
         return queues;
     }
 
-    /**
-     * Counts where a message goes. Returns whether there is anywhere.
-     *
-     * @param isNacked whether the publisher gets a refusal if there is not, so that it is no drop
-     */
-    public boolean count(
-            ChannelCounters counters,
-            ExchangeRecord exchange,
-            QueuePort[] queues,
-            boolean mandatory,
-            boolean isNacked) {
-        exchange.counters().routed(queues.length);
-        if (queues.length == 0) {
-            counters.unroutable(mandatory);
-            drops.count(DropReason.UNROUTABLE, exchange, mandatory || isNacked ? 0 : 1);
-            return false;
-        }
-        counters.routed();
+    /** Whether a route may be used later, as by a transaction. A router has to route again, since its catalog may have been behind. */
+    public boolean mayKeepRoutes() {
         return true;
+    }
+
+    /** Counts a message that goes to so many queues, at least one. */
+    public static void countRouted(ChannelCounters counters, ExchangeRecord exchange, int queues) {
+        exchange.counters().routed(queues);
+        counters.routed();
+    }
+
+    /**
+     * Counts a message without a queue.
+     *
+     * @param isNacked whether the publisher gets a refusal, so that it is no drop
+     */
+    public void countUnroutable(
+            ChannelCounters counters, ExchangeRecord exchange, boolean mandatory, boolean isNacked) {
+        exchange.counters().routed(0);
+        counters.unroutable(mandatory);
+        drops.count(DropReason.UNROUTABLE, exchange, mandatory || isNacked ? 0 : 1);
     }
 
     /** As people call them. */
@@ -136,13 +123,32 @@ public final class Publisher {
     /** Hands a message over, and wants no answer. */
     public void send(Message message, QueuePort[] queues) {
         Publication.Settlement watched = watcher.watch();
-        if (watched != null || forwarder != null) {
-            send(message, 0, watched == null ? UNAWAITED : 0, new InFlight(queues, this::countIfDropped, watched));
-            return;
+        if (watched == null) {
+            handOver(message, queues);
+        } else {
+            send(message, 0, 0, new InFlight(queues, this::countIfDropped, watched));
         }
-        for (QueuePort queue : queues) {
-            queue.publish(loop, message);
-        }
+    }
+
+    /**
+     * Finishes a message for which {@link #route} has found no queue. On a node, {@code unroutable} runs at once. A router first
+     * updates its catalog, and may find queues after all: then {@code routed} gets their answer instead.
+     */
+    public void sendUnrouted(
+            ChannelCounters counters,
+            ExchangeRecord exchange,
+            Message message,
+            long sequenceNumber,
+            Publication.Settlement routed,
+            Runnable unroutable) {
+        send(message, NO_QUEUES, sequenceNumber, 0, (publication, outcome) -> {
+            if (outcome == PublishOutcome.UNROUTABLE) {
+                unroutable.run();
+            } else {
+                countRouted(counters, exchange, 1);
+                routed.settled(publication, outcome);
+            }
+        });
     }
 
     /** Counts a message as dropped if a queue did not take it, for a publisher that will not learn of that. */
@@ -156,7 +162,7 @@ public final class Publisher {
     }
 
     /**
-     * Hands a message over to queues, of which there are some, and collects their answers.
+     * Hands a message over to queues, and collects their answers.
      *
      * @param sequenceNumber for whoever is told
      * @param unconfirmed see {@link Publication#unconfirmed}
@@ -174,20 +180,29 @@ public final class Publisher {
     }
 
     private void send(Message message, long sequenceNumber, int unconfirmed, InFlight inFlight) {
-        Publication publication =
-                new Publication(message, sequenceNumber, unconfirmed, inFlight.queues.length, loop, inFlight);
-        if (forwarder != null) {
-            forwarder.send(publication, inFlight.queues, currentRoute);
-            return;
+        handOver(
+                new Publication(message, sequenceNumber, unconfirmed, inFlight.queues.length, loop, inFlight),
+                inFlight.queues);
+    }
+
+    protected void handOver(Message message, QueuePort[] queues) {
+        for (QueuePort queue : queues) {
+            queue.publish(loop, message);
         }
-        for (QueuePort queue : inFlight.queues) {
+    }
+
+    protected void handOver(Publication publication, QueuePort[] queues) {
+        if (queues.length == 0) {
+            publication.settle(PublishOutcome.UNROUTABLE, false);
+        }
+        for (QueuePort queue : queues) {
             queue.publish(loop, publication);
         }
     }
 
-    private QueuePort[] currentRoute(Message message) {
+    protected final QueuePort[] currentRoute(Message message) {
         ExchangeRecord exchange = vhost.exchange(message.exchange());
-        return exchange == null ? new QueuePort[0] : routeOrDrop(exchange, message);
+        return exchange == null ? NO_QUEUES : routeOrDrop(exchange, message);
     }
 
     /** A message whose queues have not all answered. */

@@ -224,7 +224,10 @@ public final class ClusterQueues implements QueuePlacement {
     }
 
     private Home home(NodeId node) {
-        return homes.computeIfAbsent(node, unused -> new Home(node, self, formats, links, loops, drops));
+        return homes.computeIfAbsent(
+                node,
+                unused -> new Home(
+                        node, self, formats, links, loops, drops, parts().node.backpressure()::forwarding));
     }
 
     @Override

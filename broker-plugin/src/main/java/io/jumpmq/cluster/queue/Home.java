@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.MessageFormat;
@@ -20,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Another node that is the home of queues, with a link for each loop here. Any thread. */
@@ -44,6 +46,9 @@ final class Home {
     /** How many links have as much on their way as they may. */
     private final AtomicInteger full = new AtomicInteger();
 
+    /** This process's own limit on all that it sends to queues. */
+    private final Supplier<Congestion> forwarding;
+
     private final DropCounters drops;
     private final LongAdder dropped = new LongAdder();
 
@@ -56,7 +61,9 @@ final class Home {
             List<MessageFormat> formats,
             Links links,
             List<Loop> loops,
-            DropCounters drops) {
+            DropCounters drops,
+            Supplier<Congestion> forwarding) {
+        this.forwarding = forwarding;
         this.drops = drops;
         this.node = node;
         this.self = self;
@@ -183,7 +190,11 @@ final class Home {
     /** Why publishers have to wait; null: they need not. */
     @Nullable HomeCongestion congestion() {
         HomeCongestion lasting = alarm;
-        return lasting == null && full.get() > 0 ? HomeCongestion.BUSY : lasting;
+        if (lasting != null) {
+            return lasting;
+        }
+        HomeCongestion own = HomeCongestion.of(forwarding.get());
+        return own == null && full.get() > 0 ? HomeCongestion.BUSY : own;
     }
 
     @Nullable RemoteQueue queue(long id) {

@@ -91,11 +91,9 @@ final class HostedPublishes implements ConfirmWindow.Output {
         int unconfirmed = Awaited.unconfirmed(in.readUnsignedByte());
         Publication publication = new Publication(reader.read(in), nextNumber(), unconfirmed, 1, loop, settlement);
         count(id, leader, in.readerIndex() - start);
-        if (routes.refuses(id, leader, publication.message())) {
-            onSettled(publication, PublishOutcome.STALE);
-        } else {
-            leader.publish(loop, new NumberedPublish(origin, number, resent, publication));
-        }
+        // Only the leader knows whether an earlier attempt arrived; if so, a refusal would put a copy in another queue.
+        boolean isStale = routes.refuses(id, leader, publication.message());
+        leader.publish(loop, new NumberedPublish(origin, number, resent, isStale, publication));
         outbox.wake();
     }
 

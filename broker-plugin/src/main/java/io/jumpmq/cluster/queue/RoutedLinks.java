@@ -3,7 +3,6 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.runtime.Forwarder;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.LaneHandler;
@@ -14,10 +13,10 @@ import io.netty.buffer.Unpooled;
 import java.util.function.Function;
 
 /**
- * A router's links to queues. Before each batch, a lane tells the node's {@link RouteCheck} by which rings the publishes in
- * flight were routed, if that has changed.
+ * A router's links to queues. Before each batch, a lane tells the node's {@link RouteCheck} by which catalog the publishes
+ * in flight were routed, if that has changed.
  */
-public record RoutedLinks(Links links, Function<Loop, Forwarder> forwarders) implements Links {
+public record RoutedLinks(Links links, Function<Loop, RouteVersion> versions) implements Links {
     @Override
     public void serve(Service service, LaneAcceptor acceptor) {
         links.serve(service, acceptor);
@@ -25,7 +24,7 @@ public record RoutedLinks(Links links, Function<Loop, Forwarder> forwarders) imp
 
     @Override
     public void open(NodeId peer, Service service, int there, Loop loop, LaneHandler handler) {
-        links.open(peer, service, there, loop, new Handler(handler, forwarders.apply(loop)));
+        links.open(peer, service, there, loop, new Handler(handler, versions.apply(loop)));
     }
 
     @Override
@@ -38,10 +37,10 @@ public record RoutedLinks(Links links, Function<Loop, Forwarder> forwarders) imp
         return links.ignored();
     }
 
-    private record Handler(LaneHandler handler, Forwarder forwarder) implements LaneHandler {
+    private record Handler(LaneHandler handler, RouteVersion version) implements LaneHandler {
         @Override
         public void opened(Lane lane) {
-            handler.opened(new RoutedLane(lane, forwarder));
+            handler.opened(new RoutedLane(lane, version));
         }
 
         @Override
@@ -67,20 +66,20 @@ public record RoutedLinks(Links links, Function<Loop, Forwarder> forwarders) imp
 
     private static final class RoutedLane implements Lane {
         private final Lane lane;
-        private final Forwarder forwarder;
-        private long routedAt = -1;
+        private final RouteVersion version;
+        private long routedAt = RouteVersion.CURRENT;
         private long round;
 
-        RoutedLane(Lane lane, Forwarder forwarder) {
+        RoutedLane(Lane lane, RouteVersion version) {
             this.lane = lane;
-            this.forwarder = forwarder;
+            this.version = version;
         }
 
         @Override
         public void send(ByteBuf message) {
-            if (forwarder.routedAt() != routedAt || forwarder.round() != round) {
-                routedAt = forwarder.routedAt();
-                round = forwarder.round();
+            if (version.routedAt() != routedAt || version.round() != round) {
+                routedAt = version.routedAt();
+                round = version.round();
                 lane.extend(Numbers.ROUTED_AT, Unpooled.copyLong(routedAt, round));
             }
             lane.send(message);

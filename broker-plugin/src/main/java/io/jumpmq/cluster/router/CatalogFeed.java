@@ -24,16 +24,12 @@ public final class CatalogFeed implements CatalogRecorder {
     private final CatalogRecorder recorder;
     private final List<Change> pending = new ArrayList<>();
     private final ArrayDeque<Kept> history = new ArrayDeque<>();
+    private final RouteChanges routeChanges = new RouteChanges();
     private @Nullable GossipEndpoint endpoint;
     private long historyBytes;
 
     /** 0 until this process has applied an entry: a restart may have recovered half of one. */
     private long index;
-
-    /** Whether the pending changes alter a ring; those before this process's first entry may have. */
-    private boolean changesRing = true;
-
-    private volatile long ringIndex;
 
     /** A feed that passes all calls on. */
     public CatalogFeed(CatalogRecorder recorder) {
@@ -46,10 +42,7 @@ public final class CatalogFeed implements CatalogRecorder {
 
     @Override
     public boolean record(CatalogLog.Decision decision, CatalogLog.Machine catalog) throws IOException {
-        if (LogEntry.changesRing(decision.changes(), catalog.catalog())) {
-            changesRing = true;
-            ringIndex = index + 1; // Before the ring changes; the exact index follows when the entry is complete.
-        }
+        routeChanges.applying(decision.changes());
         boolean isRecorded = recorder.record(decision, catalog);
         if (isRecorded) {
             decision.noted().stream().filter(LogEntry::isForRouters).forEach(pending::add);
@@ -59,10 +52,7 @@ public final class CatalogFeed implements CatalogRecorder {
 
     /** The log is applied up to here. */
     public void applied(long newIndex) {
-        if (changesRing) {
-            changesRing = false;
-            ringIndex = newIndex;
-        }
+        routeChanges.applied(newIndex);
         if (index > 0 && endpoint != null && endpoint.hasPeers()) {
             LogEntry entry = new LogEntry(index, newIndex, List.copyOf(pending));
             keep(new Kept(index, newIndex, entry.encode()));
@@ -90,8 +80,8 @@ public final class CatalogFeed implements CatalogRecorder {
     }
 
     /** Any thread. */
-    long ringIndex() {
-        return ringIndex;
+    RouteChanges routeChanges() {
+        return routeChanges;
     }
 
     /** Writes what a router at an index lacks: entries if they are still kept, else a snapshot. */

@@ -19,10 +19,10 @@ final class CatalogFollower {
      * How far the catalog has come.
      *
      * @param index 0 while it needs a snapshot
-     * @param ringChanges how many entries and snapshots have changed a ring
-     * @param isChangingRing whether one is doing so now
+     * @param routeChanges how many entries and snapshots have changed a route
+     * @param isChangingRoutes whether one is doing so now
      */
-    record Progress(long index, long ringChanges, boolean isChangingRing) {}
+    record Progress(long index, long routeChanges, boolean isChangingRoutes) {}
 
     private final CatalogLog.Machine machine;
     private final Consumer<LogEntry> applied;
@@ -73,9 +73,9 @@ final class CatalogFollower {
     }
 
     private void apply(LogEntry entry, List<Change> changes) {
-        boolean changesRing = LogEntry.changesRing(changes, machine.catalog());
-        long ringChanges = progress.ringChanges + (changesRing ? 1 : 0);
-        progress = new Progress(index(), ringChanges, changesRing);
+        boolean changesRoutes = RouteChanges.areIn(changes);
+        long routeChanges = progress.routeChanges + (changesRoutes ? 1 : 0);
+        progress = new Progress(index(), routeChanges, changesRoutes);
         try {
             machine.apply(changes);
         } catch (InapplicableException e) {
@@ -83,10 +83,10 @@ final class CatalogFollower {
                     "Cannot apply log entry {} to this router's catalog; loading a snapshot. Please report this.",
                     entry.index(),
                     e);
-            progress = new Progress(0, ringChanges, true);
+            progress = new Progress(0, routeChanges + 1, true);
             return;
         }
-        progress = new Progress(entry.index(), ringChanges, false);
+        progress = new Progress(entry.index(), routeChanges, false);
         applied.accept(entry);
     }
 }

@@ -1,10 +1,6 @@
 package io.jumpmq.cluster.router;
 
-import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ExchangeRecord;
-import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -19,20 +15,6 @@ record LogEntry(long previous, long index, List<Change> changes) {
     /** Routers decide no entry of the log, so they need none of the records that track it. */
     static boolean isForRouters(Change change) {
         return !(change instanceof Change.LogApplied || change instanceof Change.RequestDecided);
-    }
-
-    /** Whether changes that are about to be applied alter one of the catalog's rings. */
-    static boolean changesRing(List<Change> changes, Catalog catalog) {
-        for (Change change : changes) {
-            if (change instanceof Change.OfRing ofRing) {
-                VirtualHost vhost = catalog.vhost(ofRing.vhost());
-                ExchangeRecord exchange = vhost == null ? null : vhost.exchange(ofRing.exchange());
-                if (exchange != null && exchange.router() instanceof ConsistentHashRouter) {
-                    return true;
-                }
-            }
-        }
-        return false;
     }
 
     byte[] encode() {

@@ -92,7 +92,6 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
 
     @Override
     public boolean isCutOff() {
-
         Uplink started = uplink;
         return started == null || started.isCutOffAt(clock.getAsLong());
     }
@@ -163,6 +162,21 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
                         answer,
                         reason ->
                                 answer.accept(List.of(new Outcome.Unknown("this router lost its link to " + reason))));
+    }
+
+    /** Fetches what a node has applied by now, through another node if the uplink is lost. False if the router is cut off. */
+    void catchUp(Consumer<Boolean> done) {
+        whenConnected(
+                current -> Objects.requireNonNull(uplink)
+                        .request(
+                                UplinkCodec.CATCH_UP, Unpooled.EMPTY_BUFFER, in -> true, done, reason -> catchUp(done)),
+                () -> {
+                    if (isCutOff()) {
+                        done.accept(false);
+                    } else {
+                        catchUp(done);
+                    }
+                });
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.router;
 
 import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.Load;
 import io.jumpmq.broker.Routers;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.cluster.ClientConnections;
@@ -112,6 +113,13 @@ public final class RouterHost implements Routers, AutoCloseable {
         cluster.awaitApplied(feed.index(), AWAIT_NODES_MILLIS).thenAccept(names -> loop.submit(behind, names));
     }
 
+    /** The loads of this node and of those that it reaches. */
+    Map<NodeId, Load> loads() {
+        Map<NodeId, Load> loads = new HashMap<>(broker.clusterLoad().others());
+        loads.put(cluster.self(), broker.clusterLoad().local());
+        return loads;
+    }
+
     GossipEndpoint endpoint() {
         return endpoint;
     }
@@ -166,8 +174,13 @@ public final class RouterHost implements Routers, AutoCloseable {
     }
 
     @Override
-    public long ringIndex() {
-        return feed.ringIndex();
+    public long routeIndex() {
+        return feed.routeChanges().ofAnyExchange();
+    }
+
+    @Override
+    public long routeIndex(String exchange) {
+        return feed.routeChanges().of(exchange);
     }
 
     /** Not on a loop. */

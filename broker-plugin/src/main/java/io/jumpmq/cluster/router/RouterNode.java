@@ -1,19 +1,25 @@
 package io.jumpmq.cluster.router;
 
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.ClusterLoad;
 import io.jumpmq.broker.Routers;
 import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.cluster.RouterState;
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.runtime.Forwarder;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.cluster.link.Wire;
+import io.jumpmq.cluster.queue.RouteVersion;
 import io.jumpmq.gossip.Address;
 import io.jumpmq.gossip.EveryTopic;
 import io.netty.buffer.ByteBuf;
@@ -32,7 +38,6 @@ import org.slf4j.LoggerFactory;
 /** A router's part in its cluster. The broker takes {@link #log} as its catalog log; {@link #join} and {@link #follow} then fill the catalog. */
 public final class RouterNode implements Routers, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
-    private static final String CUT_OFF = "this router cannot reach a cluster node with quorum";
 
     private final RouterWiring wiring;
     private final Incarnation incarnation;
@@ -42,7 +47,7 @@ public final class RouterNode implements Routers, AutoCloseable {
     private final Rpc rpc;
     private final RouterCatalogLog log;
     private final RouterCluster cluster;
-    private final List<RingFence> fences;
+    private final List<RouteFence> fences;
     private volatile @Nullable UUID clusterId;
     private volatile List<MemberState> introduced = List.of();
     private volatile @Nullable Following following;
@@ -51,10 +56,14 @@ public final class RouterNode implements Routers, AutoCloseable {
     private final class Following implements EveryTopic.Handler {
         final CatalogFollower follower = new CatalogFollower(log.machine(), this::applied);
         final GossipEndpoint endpoint = new GossipEndpoint(wiring, Objects.requireNonNull(clusterId), region, this);
-        final Uplink uplink = new Uplink(loop, links, incarnation, follower, endpoint, introduced, log);
+        final Uplink uplink;
         final RouterListing listing = new RouterListing(loop, endpoint, cluster, rpc, List::of);
         private Set<Address> seeds = Set.of();
         private boolean wasCutOff;
+
+        Following(ClusterLoad load) {
+            uplink = new Uplink(loop, links, incarnation, follower, endpoint, introduced, load, log);
+        }
 
         @Override
         public void onItem(long stream, long sequence, byte[] payload) {
@@ -90,12 +99,27 @@ public final class RouterNode implements Routers, AutoCloseable {
         void watch() {
             boolean isCutOff = log.isCutOff();
             if (isCutOff && !wasCutOff) {
-                LOG.warn("Blocking publishers: {} (last failure: {})", CUT_OFF, uplink.lastFailure());
+                LOG.warn(
+                        "Blocking publishers: {} (last failure: {})",
+                        Congestion.CUT_OFF.reason(),
+                        uplink.lastFailure());
             } else if (wasCutOff && !isCutOff) {
                 LOG.info("Unblocking publishers: this router reaches its cluster again");
             }
             wasCutOff = isCutOff;
             loop.scheduleTick(this::watch, Uplink.SYNC_MILLIS);
+        }
+    }
+
+    private final class FenceSource implements RouteFence.Source {
+        @Override
+        public CatalogFollower.Progress progress() {
+            return following().follower.progress();
+        }
+
+        @Override
+        public void catchUp(Loop from, Receiver<Boolean> done) {
+            from.send(loop, catalog -> catalog.catchUp(isDone -> loop.send(from, done, isDone)), log);
         }
     }
 
@@ -116,10 +140,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         this.log = new RouterCatalogLog(loop, clock);
         this.cluster = new RouterCluster(wiring.self(), incarnation, this, log, links, rpc);
         this.fences = loops.stream()
-                .map(each -> new RingFence(
-                        each,
-                        () -> following().follower.progress(),
-                        () -> loop.submit(Uplink::sync, following().uplink)))
+                .map(each -> new RouteFence(each, new FenceSource()))
                 .toList();
     }
 
@@ -152,8 +173,8 @@ public final class RouterNode implements Routers, AutoCloseable {
     }
 
     /** Starts gossip and the uplink, and completes when the router has the catalog. On the starting thread. */
-    public CompletableFuture<?> follow(ClientConnections connections) {
-        Following started = new Following();
+    public CompletableFuture<?> follow(ClientConnections connections, ClusterLoad load) {
+        Following started = new Following(load);
         following = started;
         started.endpoint.socket().bind(wiring);
         loop.submit(uplink -> log.start(uplink, connections), started.uplink);
@@ -210,12 +231,26 @@ public final class RouterNode implements Routers, AutoCloseable {
     }
 
     @Override
-    public String whyCutOff() {
-        return log.isCutOff() ? CUT_OFF : "";
+    public Congestion congestion() {
+        if (log.isCutOff()) {
+            return Congestion.CUT_OFF;
+        }
+        for (int i = 0; i < fences.size(); i++) {
+            if (fences.get(i).isFull()) {
+                return Congestion.BUSY;
+            }
+        }
+        return Congestion.NONE;
     }
 
     @Override
-    public Forwarder forwarder(Loop of) {
+    public Publisher publisher(Broker broker, VirtualHost vhost, Loop of, Publisher.Watcher watcher) {
+        return new RouterPublisher(
+                broker.catalog(), broker.counters().drops(), vhost, of, watcher, fences.get(of.index()));
+    }
+
+    /** What the lanes of a loop tell the nodes about its routes. */
+    public RouteVersion routeVersion(Loop of) {
         return fences.get(of.index());
     }
 

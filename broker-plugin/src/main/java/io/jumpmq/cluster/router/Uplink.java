@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.router;
 
+import io.jumpmq.broker.ClusterLoad;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.loop.Loop;
@@ -51,6 +52,7 @@ final class Uplink {
     private final Incarnation self;
     private final CatalogFollower follower;
     private final GossipEndpoint endpoint;
+    private final ClusterLoad load;
     private final Listener listener;
     private volatile List<MemberState> nodes;
     private volatile long syncedMillis = Long.MIN_VALUE / 2;
@@ -66,6 +68,7 @@ final class Uplink {
             CatalogFollower follower,
             GossipEndpoint endpoint,
             List<MemberState> nodes,
+            ClusterLoad load,
             Listener listener) {
         this.loop = loop;
         this.links = links;
@@ -73,6 +76,7 @@ final class Uplink {
         this.follower = follower;
         this.endpoint = endpoint;
         this.nodes = nodes;
+        this.load = load;
         this.listener = listener;
     }
 
@@ -176,7 +180,11 @@ final class Uplink {
             request(
                     UplinkCodec.SYNC,
                     Unpooled.EMPTY_BUFFER,
-                    in -> Wire.readList(in, UplinkCodec::readNode),
+                    in -> {
+                        List<MemberState> states = Wire.readList(in, UplinkCodec::readNode);
+                        load.countOthers(UplinkCodec.readLoads(in));
+                        return states;
+                    },
                     states -> synced(states, sentMillis),
                     reason -> {});
         }

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.router;
 
+import io.jumpmq.broker.Load;
 import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ChangeCodec;
@@ -8,6 +9,7 @@ import io.jumpmq.broker.catalog.CommandCodec;
 import io.jumpmq.broker.catalog.StaleEpochException;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.LoadCodec;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.gossip.Address;
 import io.jumpmq.gossip.Member;
@@ -16,7 +18,9 @@ import io.jumpmq.value.LimitException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +41,7 @@ final class UplinkCodec {
     /** The router's gossip record; answered with its connection lease and all gossip records. */
     static final byte HELLO = 3;
 
-    /** Answered with the states of the nodes. */
+    /** Answered with the states and the loads of the nodes. */
     static final byte SYNC = 4;
 
     /** Commands that take effect together; answered with one outcome. */
@@ -48,6 +52,9 @@ final class UplinkCodec {
 
     /** Answered with the names of the nodes that have not applied the log in time. */
     static final byte AWAIT_NODES = 7;
+
+    /** Answered without content: the router only wants the entries that it lacks. */
+    static final byte CATCH_UP = 8;
 
     private static final byte COMMITTED = 1;
     private static final byte REFUSED = 2;
@@ -136,6 +143,19 @@ final class UplinkCodec {
                 new Address(Wire.readString(in), in.readInt()),
                 Wire.readString(in),
                 Wire.readString(in));
+    }
+
+    static void writeLoads(ByteBuf out, Map<NodeId, Load> loads) {
+        out.writeInt(loads.size());
+        loads.forEach((node, load) -> LoadCodec.write(Wire.writeUuid(out, node.value()), load));
+    }
+
+    static Map<NodeId, Load> readLoads(ByteBuf in) {
+        Map<NodeId, Load> loads = new HashMap<>();
+        for (int left = Wire.readCount(in); left > 0; left--) {
+            loads.put(NodeId.of(in.readLong(), in.readLong()), LoadCodec.read(in));
+        }
+        return loads;
     }
 
     static void writeNode(ByteBuf out, MemberState node) {

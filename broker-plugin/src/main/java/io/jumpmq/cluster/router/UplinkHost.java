@@ -62,7 +62,11 @@ final class UplinkHost implements LaneHandler {
                                 out.writeLong(lease), host.endpoint().gossip().members(), UplinkCodec::writeMember));
             }
             case UplinkCodec.SYNC ->
-                respond(id, out -> Wire.writeList(out, host.cluster().members(), UplinkCodec::writeNode));
+                respond(id, out -> {
+                    Wire.writeList(out, host.cluster().members(), UplinkCodec::writeNode);
+                    UplinkCodec.writeLoads(out, host.loads());
+                });
+            case UplinkCodec.CATCH_UP -> respond(id, out -> {});
             case UplinkCodec.PROPOSE, UplinkCodec.PROPOSE_EACH ->
                 propose(
                         id,

@@ -84,8 +84,9 @@ final class HealthResources {
     }
 
     private Answer inService() {
-        String cutOff = node.broker().routers().whyCutOff();
-        String whyNot = cutOff.isEmpty() ? node.availability().whyNot() : cutOff;
+        Congestion forwarding = node.broker().backpressure().forwarding();
+        String whyNot =
+                forwarding.isAlarm() ? forwarding.reason() : node.availability().whyNot();
         return whyNot.isEmpty() ? Answer.of(ok()) : Answer.unhealthy(failed(whyNot));
     }
 

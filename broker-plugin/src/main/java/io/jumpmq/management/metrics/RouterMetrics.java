@@ -3,6 +3,7 @@ package io.jumpmq.management.metrics;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Routers;
 import io.jumpmq.broker.cluster.RouterState;
+import io.jumpmq.broker.flow.Congestion;
 import java.util.Locale;
 import java.util.Map;
 
@@ -30,7 +31,7 @@ final class RouterMetrics {
         families.gauge(
                 "router_cut_off",
                 "1 while this router cannot reach a node with quorum; 0 on a node",
-                routers.whyCutOff().isEmpty() ? 0 : 1);
+                routers.congestion() == Congestion.CUT_OFF ? 1 : 0);
         Routers.Figures figures = routers.figures();
         if (figures == null) {
             return;

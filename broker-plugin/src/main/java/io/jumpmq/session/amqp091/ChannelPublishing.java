@@ -158,11 +158,16 @@ final class ChannelPublishing {
                     confirms.settle(number, PublishOutcome.ACCEPTED);
                 }
             });
-        } else if (!isRoutable(to.exchange, message, mandatory, queues)) {
-            if (mode instanceof ConfirmMode confirms) {
-                confirms.settle(confirms.open(), unroutable(mandatory));
-            }
-        } else if (mode instanceof ConfirmMode confirms) {
+        } else if (queues.length == 0) {
+            publishUnrouted(to.exchange, message, mandatory, mode);
+        } else {
+            Publisher.countRouted(counters, to.exchange, queues.length);
+            send(message, queues, mandatory, mode);
+        }
+    }
+
+    private void send(Message message, QueuePort[] queues, boolean mandatory, ChannelMode mode) {
+        if (mode instanceof ConfirmMode confirms) {
             long number = confirms.open();
             publisher.send(message, queues, number, confirms.unconfirmed(), mandatory ? mandatoryConfirmed : confirmed);
         } else if (mandatory) {
@@ -172,11 +177,40 @@ final class ChannelPublishing {
         }
     }
 
-    /** A node that is cut off cannot know that a message has no queue, so it confirms only one that it has returned. */
-    private PublishOutcome unroutable(boolean isReturned) {
-        return isReturned || !connection.context().broker().commands().isCutOff()
-                ? PublishOutcome.ACCEPTED
-                : PublishOutcome.UNREACHABLE;
+    private void publishUnrouted(ExchangeRecord exchange, Message message, boolean mandatory, ChannelMode mode) {
+        if (mode instanceof ConfirmMode confirms) {
+            long number = confirms.open();
+            publisher.sendUnrouted(
+                    counters, exchange, message, number, mandatory ? mandatoryConfirmed : confirmed, () -> {
+                        PublishOutcome outcome = unroutable(exchange, message, mandatory);
+                        if (channel.isOpen()) {
+                            confirms.settle(number, outcome);
+                        }
+                    });
+        } else {
+            Publication.Settlement routed = mandatory ? mandatorySettled : publisher::countIfDropped;
+            publisher.sendUnrouted(
+                    counters, exchange, message, 0, routed, () -> unroutable(exchange, message, mandatory));
+        }
+    }
+
+    /**
+     * Counts a message without a queue, returns it if it is mandatory, and gives the outcome for its confirm. A node that is cut off
+     * cannot know that a message has no queue, so it confirms only one that it has returned.
+     */
+    private PublishOutcome unroutable(ExchangeRecord exchange, Message message, boolean mandatory) {
+        boolean isConfirmed =
+                mandatory || !connection.context().broker().commands().isCutOff();
+        publisher.countUnroutable(
+                counters, exchange, mandatory, !isConfirmed && channel.mode() != ChannelMode.Plain.PLAIN);
+        if (mandatory && channel.isOpen()) {
+            giveBack(message, ReplyCode.NO_ROUTE.name());
+        }
+        return isConfirmed ? PublishOutcome.ACCEPTED : PublishOutcome.UNREACHABLE;
+    }
+
+    private void giveBack(Message message, String why) {
+        channel.<Message>guarded(returned -> writer.giveBack(returned, why)).receive(message);
     }
 
     /** Publishes a message of a transaction: to those queues that still, or again, have these names. */
@@ -187,17 +221,20 @@ final class ChannelPublishing {
             List<String> names,
             TransactionMode.Commit commit) {
         // The default exchange knows queues by their names, too: those that came since as well.
-        QueuePort[] queues = exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
+        QueuePort[] queues = exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE) || !publisher.mayKeepRoutes()
                 ? publisher.route(exchange, message)
                 : named(names, message);
-        if (queues.length == 0 && ReplyAddresses.isReply(exchange, message)) {
-            commit.sent();
-            reply(exchange, message, mandatory, commit::answered);
-        } else if (isRoutable(exchange, message, mandatory, queues)) {
-            commit.sent();
+        commit.sent();
+        if (queues.length > 0) {
+            Publisher.countRouted(counters, exchange, queues.length);
             publisher.send(message, queues, 0, 0, commit);
+        } else if (ReplyAddresses.isReply(exchange, message)) {
+            reply(exchange, message, mandatory, commit::answered);
         } else {
-            commit.note(unroutable(mandatory));
+            publisher.sendUnrouted(counters, exchange, message, 0, commit, () -> {
+                commit.note(unroutable(exchange, message, mandatory));
+                commit.answered();
+            });
         }
     }
 
@@ -231,20 +268,6 @@ final class ChannelPublishing {
             }
             then.run();
         }));
-    }
-
-    /** Counts a message, and sees to one that goes to no queue. */
-    private boolean isRoutable(ExchangeRecord exchange, Message message, boolean mandatory, QueuePort[] queues) {
-        boolean isNacked = queues.length == 0
-                && channel.mode() != ChannelMode.Plain.PLAIN
-                && unroutable(mandatory) != PublishOutcome.ACCEPTED;
-        if (publisher.count(counters, exchange, queues, mandatory, isNacked)) {
-            return true;
-        }
-        if (mandatory) {
-            writer.giveBack(message, ReplyCode.NO_ROUTE.name());
-        }
-        return false;
     }
 
     private Target target() {
@@ -337,7 +360,7 @@ final class ChannelPublishing {
         String text = outcome == PublishOutcome.DELETED
                 ? ReplyCode.NO_ROUTE.name()
                 : ReplyCode.NO_ROUTE.text("a queue cannot be reached");
-        channel.<Message>guarded(message -> writer.giveBack(message, text)).receive(publication.message());
+        giveBack(publication.message(), text);
         return true;
     }
 }

@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.runtime.Publisher;
@@ -256,17 +257,36 @@ final class PublishingLink implements LinkMachine {
         }
         if (queues.length == 0 && ReplyAddresses.isReply(where.exchange, message)) {
             reply(delivery, where.exchange, message);
-        } else if (!publisher.count(counters, where.exchange, queues, !settled, false)) {
-            settle(delivery, Released.getInstance());
-            requireQueue();
+        } else if (queues.length == 0) {
+            sendUnrouted(delivery, message, where.exchange);
         } else if (settled) {
+            Publisher.countRouted(counters, where.exchange, queues.length);
             delivery.settle();
             publisher.send(message, queues);
         } else {
+            Publisher.countRouted(counters, where.exchange, queues.length);
             unconfirmed++;
             publisher.send(message, queues, 0, unconfirmed, (publication, outcome) -> onOutcome(delivery, outcome));
         }
         topUp();
+    }
+
+    private void sendUnrouted(Delivery delivery, Message message, ExchangeRecord exchange) {
+        boolean isAwaited = !delivery.remotelySettled();
+        Publication.Settlement routed = publisher::countIfDropped;
+        if (isAwaited) {
+            unconfirmed++;
+            routed = (publication, outcome) -> onOutcome(delivery, outcome);
+        } else {
+            delivery.settle();
+        }
+        publisher.sendUnrouted(counters, exchange, message, 0, routed, () -> {
+            publisher.countUnroutable(counters, exchange, isAwaited, false);
+            if (isAwaited) {
+                onOutcome(delivery, PublishOutcome.UNROUTABLE);
+            }
+        });
+        requireQueue();
     }
 
     /**
@@ -354,7 +374,7 @@ final class PublishingLink implements LinkMachine {
             case ACCEPTED -> settle(delivery, Accepted.getInstance());
             case REFUSED -> reject(delivery, FULL);
             case UNKNOWN -> reject(delivery, HOME_LOST);
-            case UNREACHABLE, DELETED, STALE -> settle(delivery, Released.getInstance());
+            case UNROUTABLE, UNREACHABLE, DELETED, STALE -> settle(delivery, Released.getInstance());
         }
         topUp();
         session.connection().flushLater();

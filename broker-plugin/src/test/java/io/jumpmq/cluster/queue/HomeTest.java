@@ -33,7 +33,8 @@ class HomeTest {
             List.of(),
             new RecordingLinks(),
             node.loops(),
-            node.broker().counters().drops());
+            node.broker().counters().drops(),
+            node.broker().backpressure()::forwarding);
     private final RemoteQueue queue;
 
     HomeTest() throws IOException {

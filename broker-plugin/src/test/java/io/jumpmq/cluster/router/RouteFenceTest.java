@@ -7,10 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.cluster.queue.RouteVersion;
 import io.jumpmq.cluster.router.CatalogFollower.Progress;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
@@ -22,7 +24,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Queues that answer when the test tells them to, on a loop with a clock that it moves. */
-class RingFenceTest implements LoopThread {
+class RouteFenceTest implements LoopThread, RouteFence.Source {
     private final List<Runnable> timers = new ArrayList<>();
     private final Loop loop = new Loop(0, this);
     private final List<String> sent = new ArrayList<>();
@@ -33,9 +35,22 @@ class RingFenceTest implements LoopThread {
     private final QueuePort c = queue("c");
     private Progress progress = new Progress(10, 0, false);
     private QueuePort[] route = {a};
-    private int syncs;
-    private long now = 1;
-    private final RingFence fence = new RingFence(loop, () -> progress, () -> syncs++);
+    private final List<Receiver<Boolean>> catchUps = new ArrayList<>();
+    private final RouteFence fence = new RouteFence(loop, this);
+
+    @Override
+    public Progress progress() {
+        return progress;
+    }
+
+    @Override
+    public void catchUp(Loop from, Receiver<Boolean> done) {
+        catchUps.add(done);
+    }
+
+    private void endCatchUp(boolean isDone) {
+        loop.run(() -> catchUps.remove(0).receive(isDone));
+    }
 
     @Override
     public void execute(Runnable task) {
@@ -49,7 +64,7 @@ class RingFenceTest implements LoopThread {
 
     @Override
     public long nowMillis() {
-        return now;
+        return 1;
     }
 
     @Override
@@ -81,62 +96,89 @@ class RingFenceTest implements LoopThread {
 
     private void answer(String label, PublishOutcome outcome) {
         loop.run(() -> inFlight.remove(label).answer(loop, outcome));
-        pass(2);
     }
 
-    private void pass(long millis) {
-        now += millis;
+    private void runTimers() {
         List<Runnable> due = List.copyOf(timers);
         timers.clear();
         due.forEach(Runnable::run);
     }
 
-    private void changeRing(QueuePort... newRoute) {
+    private void changeRoute(QueuePort... newRoute) {
         route = newRoute;
-        progress = new Progress(progress.index() + 1, progress.ringChanges() + 1, false);
+        progress = new Progress(progress.index() + 1, progress.routeChanges() + 1, false);
     }
 
     @Test
-    void aMessageByTheNewRingWaitsBehindOneThatIsRefusedLater() {
+    void aMessageByTheNewRouteWaitsBehindOneThatIsRefusedLater() {
         publish(1, 0);
-        changeRing(b);
+        changeRoute(b);
         publish(2, 0);
-        pass(100);
         assertThat(sent).containsExactly("1a");
         assertThat(fence.routedAt()).isEqualTo(10);
 
         answer("1a", STALE);
+        endCatchUp(true);
 
         assertThat(sent).containsExactly("1a", "1b", "2b");
-        assertThat(fence.routedAt()).isEqualTo(11);
         assertThat(confirms).isEmpty();
     }
 
     @Test
-    void refusedMessagesWaitForTheNewRingAndKeepTheirOrder() {
+    void aChangeThatMovesNoMessageInFlightHoldsNone() {
+        publish(1, 0);
+        changeRoute(a);
+        publish(2, 0);
+
+        assertThat(sent).containsExactly("1a", "2a");
+        assertThat(fence.routedAt()).isEqualTo(11);
+    }
+
+    @Test
+    void messagesWaitWhileAChangeIsHalfApplied() {
+        progress = new Progress(10, 1, true);
+        publish(1, 0);
+        runTimers();
+        assertThat(sent).isEmpty();
+
+        route = new QueuePort[] {b};
+        progress = new Progress(11, 1, false);
+        runTimers();
+
+        assertThat(sent).containsExactly("1b");
+    }
+
+    @Test
+    void refusedMessagesAreSentAgainInOrderAndUncheckedButLaterOnesAreChecked() {
         publish(1, 0);
         publish(2, 0);
         answer("2a", STALE);
+        assertThat(fence.routedAt()).isEqualTo(RouteVersion.STALE);
         publish(3, 0);
         answer("1a", STALE);
         assertThat(sent).containsExactly("1a", "2a");
-        assertThat(syncs).isEqualTo(1);
 
-        changeRing(b);
-        pass(2);
+        changeRoute(b);
+        endCatchUp(true);
+        assertThat(sent).containsExactly("1a", "2a", "1b", "2b");
+        assertThat(fence.routedAt()).isEqualTo(RouteVersion.CURRENT);
+        assertThat(fence.round()).isEqualTo(1);
+
         answer("1b", ACCEPTED);
-
-        assertThat(sent).containsExactly("1a", "2a", "1b", "2b", "3b");
-        assertThat(confirms).containsExactly("1 ACCEPTED");
+        answer("2b", ACCEPTED);
+        assertThat(sent).endsWith("3b");
+        assertThat(fence.routedAt()).isEqualTo(11);
+        assertThat(confirms).containsExactly("1 ACCEPTED", "2 ACCEPTED");
     }
 
     @Test
     void aQueueThatHasTheMessageDoesNotGetItAgain() {
         route = new QueuePort[] {a, b};
         publish(1, 0);
-        changeRing(a, c);
+        changeRoute(a, c);
         answer("1a", ACCEPTED);
         answer("1b", STALE);
+        endCatchUp(true);
         assertThat(confirms).isEmpty();
 
         answer("1c", PublishOutcome.REFUSED);
@@ -146,22 +188,64 @@ class RingFenceTest implements LoopThread {
     }
 
     @Test
+    void aDeletedQueueDoesNotFailAMessageThatIsRoutedAgain() {
+        route = new QueuePort[] {a, b};
+        publish(1, 0);
+        changeRoute(b, c);
+        answer("1a", PublishOutcome.DELETED);
+        answer("1b", STALE);
+        endCatchUp(true);
+        answer("1b", ACCEPTED);
+        answer("1c", ACCEPTED);
+
+        assertThat(confirms).containsExactly("1 ACCEPTED");
+    }
+
+    @Test
     void aRefusedMessageWithoutANewQueueIsNotConfirmed() {
         publish(1, 0);
-        changeRing();
+        changeRoute();
         answer("1a", STALE);
+        endCatchUp(true);
 
         assertThat(confirms).containsExactly("1 DELETED");
     }
 
     @Test
-    void aRefusalWithoutARingChangeIsRetriedInANewRound() {
+    void aMessageIsUnroutableOnlyByACatalogFetchedAfterItsArrival() {
+        route = new QueuePort[0];
+        publish(1, 0);
+        publish(2, 0);
+        endCatchUp(true);
+        assertThat(confirms).containsExactly("1 UNROUTABLE");
+
+        changeRoute(a);
+        endCatchUp(true);
+
+        assertThat(sent).containsExactly("2a");
+    }
+
+    @Test
+    void aMessageThatGetsAQueueLaterStaysAheadOfTheNext() {
+        route = new QueuePort[0];
+        publish(1, 0);
+        changeRoute(a);
+        publish(2, 0);
+
+        assertThat(sent).containsExactly("1a", "2a");
+    }
+
+    @Test
+    void aRouterThatIsCutOffNacksWhatItHolds() {
         publish(1, 0);
         answer("1a", STALE);
-        pass(1_000);
+        endCatchUp(false);
+        assertThat(confirms).containsExactly("1 UNREACHABLE");
 
-        assertThat(sent).containsExactly("1a", "1a");
-        assertThat(fence.round()).isEqualTo(1);
+        endCatchUp(true);
+        publish(2, 0);
+
+        assertThat(sent).containsExactly("1a", "2a");
     }
 
     @Test

@@ -1,22 +1,21 @@
-package io.jumpmq.cluster;
+package io.jumpmq.cluster.link;
 
 import io.jumpmq.broker.Load;
 import io.jumpmq.broker.flow.Congestion;
-import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** How nodes tell each other what they have. */
-final class LoadCodec {
+/** Encodes the {@link Load} that a node reports to other nodes and to routers. */
+public final class LoadCodec {
     private static final int MEMORY = 1;
     private static final int DISK = 2;
 
     private LoadCodec() {}
 
-    static void write(ByteBuf out, Load load) {
+    public static void write(ByteBuf out, Load load) {
         out.writeByte((load.alarms().contains(Congestion.MEMORY) ? MEMORY : 0)
                 | (load.alarms().contains(Congestion.DISK) ? DISK : 0));
         write(out, load.vhostConnections());
@@ -24,7 +23,7 @@ final class LoadCodec {
         write(out, load.userChannels());
     }
 
-    static Load read(ByteBuf in) {
+    public static Load read(ByteBuf in) {
         int bits = in.readByte();
         Set<Congestion> alarms = EnumSet.noneOf(Congestion.class);
         if ((bits & MEMORY) != 0) {
