@@ -18,7 +18,6 @@ import io.jumpmq.ring.RingSnapshot;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.math.BigInteger;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -94,8 +93,7 @@ public final class ConsistentHashExchange implements ExchangeType {
     public static final class ConsistentHashRouter implements Router {
         private volatile Ring<RingMember> ring;
         private final HashAlgorithm algorithm;
-        private final @Nullable String header;
-        private final @Nullable String property;
+        private final KeySource source;
 
         /** Who is on the ring: a destination keeps its member, and so its counts. For the catalog's loop. */
         private final Map<Destination, RingMember> members = new HashMap<>();
@@ -108,8 +106,7 @@ public final class ConsistentHashExchange implements ExchangeType {
         ConsistentHashRouter(HashAlgorithm algorithm, @Nullable String header, @Nullable String property) {
             this.ring = new Ring<>(algorithm);
             this.algorithm = algorithm;
-            this.header = header;
-            this.property = property;
+            this.source = new KeySource(header, property);
         }
 
         /** The ring as it is now. Any thread. */
@@ -168,7 +165,7 @@ public final class ConsistentHashExchange implements ExchangeType {
 
         /** What of a message is hashed, in words. */
         public String hashedOn() {
-            return header != null ? "header " + header : property != null ? "property " + property : "routing key";
+            return source.toString();
         }
 
         /**
@@ -293,8 +290,8 @@ public final class ConsistentHashExchange implements ExchangeType {
                 unroutable.count(state.epoch());
                 return;
             }
-            Object hashed = hashed(message);
-            long hash = hashed == null ? algorithm.hashOfNothing() : hashOf(hashed);
+            Object hashed = source.keyOf(message);
+            long hash = KeySource.hash(algorithm, hashed);
             RingMember member = state.destinationOf(hash);
             if (member != null) {
                 member.routed().count(state.epoch());
@@ -304,24 +301,6 @@ public final class ConsistentHashExchange implements ExchangeType {
                 }
                 found.accept(member.destination());
             }
-        }
-
-        /** The message's own routing key, whichever keys its CC header adds; or its header, or its property. */
-        private @Nullable Object hashed(PublishedMessage message) {
-            if (header == null && property == null) {
-                return message.routingKey();
-            }
-            if (header != null) {
-                return message.header(header);
-            }
-            return switch (String.valueOf(property)) {
-                case "message_id" -> message.messageId();
-                case "correlation_id" -> message.correlationId();
-                default -> {
-                    Long timestamp = message.timestamp();
-                    yield timestamp == null ? null : timestamp.toString();
-                }
-            };
         }
 
         /** For people to recognize. */
@@ -334,32 +313,6 @@ public final class ConsistentHashExchange implements ExchangeType {
         /** The hash of a routing key, or of a header's or a property's text. */
         public long hash(byte[] key) {
             return algorithm.hash(key);
-        }
-
-        private long hashOf(Object value) {
-            if (value instanceof String text) {
-                return algorithm.hash(text.getBytes(UTF_8));
-            } else if (value instanceof byte[] bytes) {
-                return algorithm.hash(bytes);
-            } else if (value instanceof Boolean truth) {
-                return algorithm.hashOfBoolean(truth);
-            } else if (value instanceof Double || value instanceof Float) {
-                return algorithm.hash(((Number) value).doubleValue());
-            } else if (value instanceof Byte
-                    || value instanceof Short
-                    || value instanceof Integer
-                    || value instanceof Long) {
-                return algorithm.hash(((Number) value).longValue());
-            } else if (value instanceof Instant time) {
-                return algorithm.hash(time.getEpochSecond());
-            } else if (value instanceof List<?> list) {
-                if (list.isEmpty()) {
-                    return algorithm.hashOfEmptyArray();
-                }
-                Object first = list.get(0);
-                return first == null ? algorithm.hashOfNothing() : hashOf(first);
-            }
-            return algorithm.hashOfNothing();
         }
 
         /** A text as Erlang prints a binary. */

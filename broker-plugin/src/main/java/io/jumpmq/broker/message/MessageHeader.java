@@ -70,6 +70,11 @@ public abstract class MessageHeader {
         return properties().correlationId();
     }
 
+    /** Its AMQP 1.0 {@code group-id}, which is {@code app_id} in AMQP 0-9-1; null if there is none. */
+    public @Nullable String groupId() {
+        return properties().appId();
+    }
+
     /** The publisher's own fields; empty if there are none. */
     public abstract FieldTable headers();
 

@@ -1,267 +1,61 @@
 package io.jumpmq.broker.queue;
 
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
-import java.util.Objects;
+import io.jumpmq.broker.message.Message;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A queue's ready messages, in one {@link PagedSequence} for each priority, and the choice of the next one.
- *
- * <p>A classic queue delivers the highest priority first. A quorum queue has two priorities, normal and urgent, and the rules of
- * RabbitMQ 4.2:
- *
- * <ol>
- *   <li>Requeued messages go first, the oldest first.
- *   <li>Two of three turns go to the urgent messages.
- *   <li>The third goes to the older head. So normal messages are never starved, and never pass an urgent one.
- * </ol>
- */
-final class Backlog {
-    private static final int TURNS = 3;
-
-    private final QueueStorage storage;
-    private final boolean isQuorum;
-    private final Sum total = new Sum();
-
-    /** By ascending priority; each is created with its first message. */
-    private final @Nullable PagedSequence[] byLevel;
-
-    /** Those that exist, in no order. */
-    private final List<PagedSequence> sequences = new ArrayList<>(1);
-
-    private final PagedSequence lowest;
-
-    /** No level above this one has messages. */
-    private int top;
-
-    private int turn;
-
-    /** The last position of an urgent message that is redelivered although the log has no delivery count for it. */
-    private long uncountedReturn = -1;
-
-    Backlog(QueueSettings settings, QueueStorage storage) {
-        this.storage = storage;
-        this.isQuorum = settings.quorum();
-        this.byLevel = new PagedSequence[isQuorum ? 2 : settings.maxPriority() + 1];
-        this.lowest = sequenceOf(0);
-    }
-
-    private int levelOf(int priority) {
-        return Math.min(isQuorum ? priority / Priorities.QUORUM_HIGH : priority, byLevel.length - 1);
-    }
-
-    private PagedSequence sequenceOf(int priority) {
-        int level = levelOf(priority);
-        top = Math.max(top, level);
-        PagedSequence sequence = byLevel[level];
-        if (sequence == null) {
-            int width = isQuorum ? Priorities.QUORUM_HIGH : 1;
-            int highest = level == byLevel.length - 1 ? Priorities.ALL.highest() : (level + 1) * width - 1;
-            sequence = new PagedSequence(level, new Priorities(level * width, highest), storage, total);
-            byLevel[level] = sequence;
-            sequences.add(sequence);
-        }
-        return sequence;
-    }
-
-    int count() {
-        return total.count;
-    }
+/** A queue's ready messages, in memory or paged out. Its {@link Feed} takes them out for delivery. */
+sealed interface Backlog permits PriorityBacklog, BucketBacklog {
+    int count();
 
     /** Size of the bodies. */
-    long bytes() {
-        return total.bytes;
-    }
+    long bytes();
 
-    /** Whether a sequence has stopped in front of a message that cannot be read. Any thread. */
-    boolean isStopped() {
-        return Arrays.stream(byLevel).anyMatch(sequence -> sequence != null && sequence.isStopped());
-    }
+    /** The footprint of the messages that consumers could catch up on if publishers paused. */
+    long lagBytes();
 
-    // In and out.
+    /** Whether it has stopped in front of a message that cannot be read. Any thread. */
+    boolean isStopped();
+
+    /** The first message; null if none is ready, or it is paged out. */
+    @Nullable QueueEntry head();
+
+    /** No ready message has a lower position; {@link Long#MAX_VALUE} if there is none. */
+    long firstPosition();
+
+    /** The entry for a published message. It is not in the backlog yet. */
+    QueueEntry newEntry(Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis);
 
     /** Adds a message that was published after all others. */
-    void append(QueueEntry entry) {
-        sequenceOf(entry.priority()).append(entry);
-    }
+    void append(QueueEntry entry);
 
     /** Puts a delivered message back in its place. */
-    void restore(QueueEntry entry) {
-        markSeen(entry);
-        sequenceOf(entry.priority()).insert(entry);
-    }
-
-    /** Notes that a message has passed straight through to a consumer. */
-    void passed(QueueEntry entry) {
-        sequenceOf(entry.priority()).passed(entry);
-    }
-
-    /** The next message; null if none is ready, or it is paged out. */
-    @Nullable QueueEntry head() {
-        return total.count == 0 ? null : next().head();
-    }
-
-    /** Removes the head, which must be in memory. */
-    QueueEntry take() {
-        PagedSequence sequence = next();
-        if (isQuorum && !sequence.hasReturns()) {
-            turn = (turn + 1) % TURNS;
-        }
-        return sequence.take();
-    }
+    void restore(QueueEntry entry);
 
     /** Removes a message from any place, as if it had been delivered. Returns null if it is not ready. */
-    @Nullable QueueEntry remove(LogListener.Stored stored) {
-        PagedSequence sequence = byLevel[levelOf(stored.message().header().priority())];
-        QueueEntry entry = sequence == null || stored.death() != null ? null : sequence.remove(stored);
-        if (entry != null) {
-            markSeen(entry);
-        }
-        return entry;
-    }
+    @Nullable QueueEntry remove(LogListener.Stored stored);
 
-    void forEachHeld(Consumer<QueueEntry> visitor) {
-        sequences.forEach(sequence -> sequence.forEachHeld(visitor));
-    }
+    /** Visits the messages in memory. */
+    void forEachHeld(Consumer<QueueEntry> visitor);
 
-    /** Removes all messages; see {@link PagedSequence#clear}. */
-    void clear(Consumer<QueueEntry> held) {
-        while (total.count > 0) {
-            next().clear(held);
-        }
-    }
+    /** Removes all messages; {@code held} receives those that were in memory. The caller deletes the others from the log. */
+    void clear(Consumer<QueueEntry> held);
 
-    /** The sequence whose turn it is. Only this one reads ahead: two would push each other out of memory. */
-    PagedSequence next() {
-        for (; top > 0; top--) {
-            PagedSequence highest = byLevel[top];
-            if (highest != null && !highest.isEmpty()) {
-                return isQuorum ? ofQuorum(highest) : highest;
-            }
-        }
-        return lowest;
-    }
+    /** If more than {@code keepBytes} are in memory, pages out the messages that will leave last. */
+    void pageOut(long keepBytes);
 
-    private PagedSequence ofQuorum(PagedSequence urgent) {
-        boolean hasReturns = lowest.hasReturns();
-        if (hasReturns != urgent.hasReturns()) {
-            return hasReturns ? lowest : urgent;
-        }
-        return hasReturns || turn == TURNS - 1 ? oldest() : urgent;
-    }
-
-    /** Of a paged-out head only a lower bound is known. If that wins, the head is loaded and compared again. */
-    private PagedSequence oldest() {
-        PagedSequence oldest = lowest;
-        for (PagedSequence sequence : sequences) {
-            oldest = sequence.headPosition() < oldest.headPosition() ? sequence : oldest;
-        }
-        return oldest;
-    }
-
-    // Expiry: at the head of a classic queue, and at both heads of a quorum queue.
-
-    /**
-     * The sequence whose head is the next to expire; null if none can.
-     *
-     * @param mayLoad whether a paged-out head counts
-     */
-    @Nullable PagedSequence nextToExpire(long nowMillis, boolean mayLoad) {
-        PagedSequence urgent = isQuorum ? expirable(byLevel[1], mayLoad) : null;
-        PagedSequence other = expirable(isQuorum ? lowest : next(), mayLoad);
-        if (urgent == null || other == null) {
-            return urgent == null ? other : urgent;
-        }
-        return other.headExpiresAtMillis() <= Math.max(nowMillis, urgent.headExpiresAtMillis()) ? other : urgent;
-    }
-
-    private static @Nullable PagedSequence expirable(@Nullable PagedSequence sequence, boolean mayLoad) {
-        return mayLoad || (sequence != null && sequence.head() != null) ? sequence : null;
-    }
-
-    // Paging.
-
-    /** Each sequence with messages gets an equal share of what the queue may keep in memory. */
-    long share(long keepBytes) {
-        int inUse = 0;
-        for (PagedSequence sequence : sequences) {
-            inUse += sequence.isEmpty() ? 0 : 1;
-        }
-        return keepBytes / Math.max(1, inUse);
-    }
-
-    void pageOut(long keepBytes) {
-        long share = share(keepBytes);
-        for (PagedSequence sequence : sequences) {
-            sequence.pageOut(share);
-        }
-    }
-
-    /** See {@link PagedSequence#resume}. */
-    void resume() {
-        sequences.forEach(PagedSequence::resume);
-    }
+    /** Memory has been released: a load that was refused may be tried again. */
+    void resume();
 
     /** The log has these messages from before the queue began. */
-    void recover(LogListener.Recovered found) {
-        lowest.seen = Math.min(found.seen(), found.last());
-        for (LogListener.Group group : found.ready()) {
-            if (group.count() > 0) {
-                PagedSequence sequence = sequenceOf(group.priority());
-                sequence.recover(found.first(), found.last(), group);
-                sequence.seen = lowest.seen;
-            }
-        }
-        // The head's expiry must be known. One message is enough: there may be thousands of queues.
-        (isQuorum ? sequences : List.of(next())).forEach(sequence -> sequence.load(1, Long.MAX_VALUE, 0));
-    }
+    void recover(LogListener.Recovered found);
 
-    void loaded(LogListener.Loaded loaded) {
-        Objects.requireNonNull(byLevel[loaded.ticket()]).loaded(loaded);
-    }
+    /** Takes the log's answer to a load. */
+    void loaded(LogListener.Loaded loaded);
 
-    // Which messages are redelivered when they come from the log.
+    /** Notes that a message has been delivered, so that it is marked as redelivered if it comes from the log again. */
+    void markSeen(QueueEntry entry);
 
-    /** Notes that a message has been delivered. */
-    void markSeen(QueueEntry entry) {
-        PagedSequence sequence = sequenceOf(entry.priority());
-        sequence.seen = Math.max(sequence.seen, entry.position());
-        if (sequence != lowest && entry.redelivered() && entry.deliveryCount == 0) {
-            uncountedReturn = Math.max(uncountedReturn, entry.position());
-        }
-    }
-
-    /**
-     * See {@link MessageQueue#noteSeen}. A message that has passed a backlog of lower priority must not make all of that redelivered,
-     * so it counts only if the log could not tell by its delivery count.
-     */
-    long noteSeen(boolean hasUnacknowledged, long nextPosition) {
-        if (!isQuorum && byLevel.length > 1) {
-            return hasUnacknowledged ? Long.MAX_VALUE : noteSeenByPriority(nextPosition);
-        }
-        PagedSequence urgent = byLevel[byLevel.length - 1];
-        boolean counts = urgent != null && (hasUnacknowledged || urgent.headPosition() <= uncountedReturn);
-        return Math.max(lowest.seen, urgent != null && counts ? urgent.seen : -1);
-    }
-
-    private long noteSeenByPriority(long nextPosition) {
-        List<QueueEntry> held = new ArrayList<>();
-        long firstUnseen = nextPosition;
-        for (PagedSequence sequence : sequences) {
-            sequence.forEachHeld(held::add);
-            firstUnseen = Math.min(firstUnseen, sequence.firstUnseenPagedOut());
-        }
-        for (QueueEntry entry : held) {
-            firstUnseen = entry.redelivered() ? firstUnseen : Math.min(firstUnseen, entry.position());
-        }
-        for (QueueEntry entry : held) {
-            if (entry.position() > firstUnseen) {
-                storage.recordReturn(entry);
-            }
-        }
-        return firstUnseen - 1;
-    }
+    /** See {@link MessageQueue#noteSeen}. */
+    long noteSeen(boolean hasUnacknowledged, long nextPosition);
 }

@@ -22,6 +22,7 @@ final class Consumers {
     /**
      * Consumers that have left while they held messages which come back: surely if their channel has closed, probably if it
      * was the single active one. Before that nobody is served: another consumer would see what was published later first.
+     * An elastic queue does not ask for that: its buckets have holders.
      */
     private final List<Awaited> awaited = new ArrayList<>();
 
@@ -30,9 +31,9 @@ final class Consumers {
 
     private record Awaited(QueueConsumer consumer, long untilMillis) {}
 
-    Consumers(boolean singleActive, boolean isQuorum) {
+    Consumers(boolean singleActive, Dispatcher dispatcher) {
         this.singleActive = singleActive;
-        this.dispatcher = singleActive ? new SingleActiveDispatcher(isQuorum) : new RoundRobinDispatcher();
+        this.dispatcher = dispatcher;
     }
 
     /** Whether a consumer can be taken on: not if one has the queue for itself, or wants it and cannot have it. */
@@ -86,14 +87,16 @@ final class Consumers {
         }
     }
 
-    /** @param isMoreComing whether a message is ready that is not here yet: who could take it waits for it */
-    void endDrains(boolean isMoreComing) {
+    /** A consumer that could take a message which is being loaded waits for it. */
+    void endDrains(Feed feed) {
         for (int i = draining.size() - 1; i >= 0; i--) {
             QueueConsumer consumer = draining.get(i);
             int unused = consumer.credit;
             if (unused == 0) {
                 draining.remove(i);
-            } else if (!isMoreComing || !consumer.hasRoom() || (active() != null && active() != consumer)) {
+            } else if (!feed.isLoadingFor(consumer)
+                    || !consumer.hasRoom()
+                    || (active() != null && active() != consumer)) {
                 draining.remove(i);
                 consumer.credit = 0;
                 consumer.endpoint().creditReturned(consumer, unused);

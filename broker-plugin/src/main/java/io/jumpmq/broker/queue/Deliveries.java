@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Hands a queue's ready messages to consumers and gets, and keeps them until they are settled. */
-final class Deliveries {
+final class Deliveries implements Claimable {
     private final Backlog ready;
-    private final BacklogHead head;
+    private final Feed feed;
     private final UnackedMessages unacked;
     private final Consumers consumers;
     private final DeadLettering deadLetters;
@@ -17,14 +17,14 @@ final class Deliveries {
 
     Deliveries(
             Backlog ready,
-            BacklogHead head,
+            Feed feed,
             UnackedMessages unacked,
             Consumers consumers,
             DeadLettering deadLetters,
             QueueStorage storage,
             QueueCounters counters) {
         this.ready = ready;
-        this.head = head;
+        this.feed = feed;
         this.unacked = unacked;
         this.consumers = consumers;
         this.deadLetters = deadLetters;
@@ -34,25 +34,8 @@ final class Deliveries {
 
     // Handing out.
 
-    /** Delivers until no message is ready, or no consumer can take the next one. */
     void deliverReady(long nowMillis) {
-        boolean hasDelivered = false;
-        for (QueueEntry next = head.next(nowMillis); next != null; next = head.next(nowMillis)) {
-            QueueConsumer consumer = consumers.next(next);
-            if (consumer == null) {
-                break;
-            }
-            deliver(consumer, ready.take());
-            hasDelivered = true;
-        }
-        readAhead(hasDelivered);
-        consumers.endDrains(ready.next().isHeadComing());
-    }
-
-    void readAhead(boolean hasDelivered) {
-        if (consumers.count() > 0) {
-            head.readAhead(hasDelivered);
-        }
+        feed.deliver(this, nowMillis);
     }
 
     /** Delivers a message that is not in the backlog. */
@@ -72,7 +55,8 @@ final class Deliveries {
     }
 
     @Nullable Delivery get(boolean noAck, long nowMillis) {
-        if (head.next(nowMillis) == null) {
+        QueueEntry entry = feed.fetch(nowMillis);
+        if (entry == null) {
             counters.getEmpty++;
             return null;
         } else if (noAck) {
@@ -80,7 +64,7 @@ final class Deliveries {
         } else {
             counters.got++;
         }
-        return handOut(ready.take(), null, noAck);
+        return handOut(entry, null, noAck);
     }
 
     private Delivery handOut(QueueEntry entry, @Nullable QueueConsumer consumer, boolean noAck) {
@@ -101,6 +85,7 @@ final class Deliveries {
     private int hold(QueueEntry entry, @Nullable QueueConsumer consumer) {
         attach(entry, consumer);
         storage.countHeaders(entry);
+        feed.held(entry, consumer);
         return unacked.add(entry);
     }
 
@@ -123,22 +108,27 @@ final class Deliveries {
 
     // Claims.
 
-    /** See {@link MessageQueue#claim}. */
-    int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer) {
+    @Override
+    public int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer) {
         QueueEntry entry = ready.remove(stored);
         return entry == null ? Resumed.REFUSED : hold(entry, consumer);
     }
 
-    /** See {@link MessageQueue#keep}. */
-    int keep(Delivery delivery, @Nullable QueueConsumer consumer) {
+    @Override
+    public int keep(Delivery delivery, @Nullable QueueConsumer consumer) {
         QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
         if (entry == null) {
-            return Resumed.REFUSED;
-        } else if (entry.consumer == consumer) {
-            return unacked.add(entry);
+            return feed.keepBucket(delivery);
+        } else if (entry.consumer != consumer) {
+            detach(entry);
+            attach(entry, consumer);
         }
-        detach(entry);
-        return hold(entry, consumer);
+        return unacked.add(entry);
+    }
+
+    @Override
+    public int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer) {
+        return feed.holdBucket(claim, consumer);
     }
 
     // Settling. A delivery that is not outstanding is ignored.
@@ -148,6 +138,13 @@ final class Deliveries {
         if (entry != null) {
             counters.acknowledged++;
             storage.consumed(entry);
+        }
+        deliverAfter(delivery, entry, nowMillis);
+    }
+
+    /** Delivers if settling has freed anything: a message, or only its bucket. */
+    private void deliverAfter(Delivery settled, @Nullable QueueEntry entry, long nowMillis) {
+        if (entry != null || Resumed.holdsBucketOnly(settled.attempt())) {
             deliverReady(nowMillis);
         }
     }
@@ -168,8 +165,8 @@ final class Deliveries {
             QueueEntry entry = take(delivery);
             if (entry != null) {
                 deadLetters.die(entry, DeathReason.REJECTED);
-                deliverReady(nowMillis);
             }
+            deliverAfter(delivery, entry, nowMillis);
         }
     }
 
@@ -193,7 +190,7 @@ final class Deliveries {
                 storage.requeued(entry, failed);
             }
         }
-        head.dropOverflow();
+        feed.dropOverflow();
         deliverReady(nowMillis);
     }
 
@@ -206,8 +203,11 @@ final class Deliveries {
 
     private @Nullable QueueEntry take(Delivery delivery) {
         QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
-        if (entry != null) {
+        if (entry == null) {
+            feed.releaseBucket(delivery);
+        } else {
             detach(entry);
+            feed.settled(entry);
         }
         return entry;
     }

@@ -16,7 +16,7 @@ public record Delivery(Message message, long position, int attempt, int acquired
     /** It may have been delivered before a crash or a failover. That marks it as redelivered, and counts nothing. */
     public static final int POSSIBLY_ACQUIRED = -1;
 
-    public static final int NO_BUCKET = -1;
+    public static final int NO_BUCKET = LogListener.Stored.NO_BUCKET;
 
     /** A delivery without a bucket. */
     public Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount) {

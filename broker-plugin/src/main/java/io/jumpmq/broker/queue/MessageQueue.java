@@ -1,10 +1,8 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.elastic.ElasticSettings;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
-import io.jumpmq.broker.queue.QueueSettings.Overflow;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,14 +12,12 @@ import org.jspecify.annotations.Nullable;
  * {@link QueueOutput}, {@link MessageLog}, {@link PublishTicket}), which must not call it back before its own call ends.
  * All of it belongs to the queue's loop.
  *
- * <p>Between two calls one of these holds: no message is ready, or no consumer has room. Each call restores it before it
+ * <p>Between two calls one of these holds: no message is ready, or no consumer can take one. Each call restores it before it
  * returns, so a message that arrives at an idle consumer passes straight through.
  *
- * <p>The rules are those of RabbitMQ 3.10's classic queues (rabbit_amqqueue_process, rabbit_queue_consumers,
- * rabbit_priority_queue), seen from outside. On purpose otherwise: a message that has expired is never delivered, even if
- * no timer told the queue; a single active consumer's successor starts without a further event; and a quorum queue, too,
- * puts a requeued message back to its place. A quorum queue has the priorities of RabbitMQ 4.2: see {@link Backlog} for those of
- * messages, {@link SingleActiveDispatcher} for those of consumers.
+ * <p>The rules are those of RabbitMQ 3.10's classic queues, and its priorities in a quorum queue those of RabbitMQ 4.2. On purpose
+ * otherwise: an expired message is never delivered; a single active consumer's successor starts without a further event; and a quorum
+ * queue, too, puts a requeued message back in its place. An elastic queue differs in its {@link Backlog}, {@link Feed} and {@link Dispatcher}.
  *
  * <p>Times are milliseconds since the epoch.
  */
@@ -33,33 +29,41 @@ public final class MessageQueue {
     private final QueueStorage storage;
     private final DeadLettering deadLetters;
     private final Backlog ready;
-    private final BacklogHead head;
+    private final Feed feed;
     private final Consumers consumers;
     private final Deliveries deliveries;
+    private final Intake intake;
     private final Lease lease;
     private final QueueStatistics statistics;
 
     private QueueSettings settings;
-    private long nextPosition;
 
     /** Whether it was deleted or abandoned. */
     private boolean isClosed;
 
-    /**
-     * A queue without messages or consumers.
-     *
-     * @param log where its messages are kept if they are persistent, or if memory is short
-     */
+    /** A queue without messages or consumers. The log keeps its persistent messages, and others when memory is short. */
     public MessageQueue(String name, QueueSettings settings, QueueOutput output, MessageLog log, long nowMillis) {
         this.name = name;
         this.output = output;
         this.settings = settings;
         this.storage = new QueueStorage(settings, log, output);
         this.deadLetters = new DeadLettering(output, storage, counters);
-        this.ready = new Backlog(settings, storage);
-        this.head = new BacklogHead(settings, ready, unacked, deadLetters, storage, output);
-        this.consumers = new Consumers(settings.singleActiveConsumer(), settings.quorum());
-        this.deliveries = new Deliveries(ready, head, unacked, consumers, deadLetters, storage, counters);
+        ElasticSettings elastic = settings.elastic();
+        if (elastic == null) {
+            PriorityBacklog backlog = new PriorityBacklog(settings, storage);
+            boolean single = settings.singleActiveConsumer();
+            this.consumers = new Consumers(
+                    single, single ? new SingleActiveDispatcher(settings.quorum()) : new RoundRobinDispatcher());
+            this.feed = new HeadFeed(settings, backlog, consumers, unacked, deadLetters, storage, output);
+            this.ready = backlog;
+        } else {
+            BucketBacklog backlog = new BucketBacklog(elastic, storage, output);
+            this.consumers = new Consumers(false, backlog.members);
+            this.feed = new ElasticFeed(settings, backlog, consumers, unacked, deadLetters, storage);
+            this.ready = backlog;
+        }
+        this.deliveries = new Deliveries(ready, feed, unacked, consumers, deadLetters, storage, counters);
+        this.intake = new Intake(ready, feed, deliveries, deadLetters, storage, output, counters);
         this.lease = new Lease(consumers);
         this.statistics = new QueueStatistics(ready, unacked, consumers, deadLetters, storage, counters);
         deadLetters.adopt(settings);
@@ -88,76 +92,27 @@ public final class MessageQueue {
             boolean redelivered,
             @Nullable PublishTicket ticket,
             long nowMillis) {
-        if (isClosed || wouldOverflow(message)) {
-            refuse(message, ticket, nowMillis);
-            return false;
-        }
-        counters.published++;
-        QueueEntry entry = newEntry(message, stamp, nowMillis);
-        if (redelivered) {
-            entry.markPossiblyAcquired();
-            ready.markSeen(entry);
-        }
-        QueueConsumer consumer = ready.count() == 0 ? consumers.next(entry) : null;
-        if (consumer != null) {
-            if (consumer.noAck()) {
-                PublishTicket.accept(ticket); // It leaves in this moment: nothing to store.
-            } else {
-                storage.store(entry, ticket);
-            }
-            ready.passed(entry);
-            deliveries.deliver(consumer, entry);
-        } else if (head.limits().forbidWaiting() && settings.deadLetterExchange() == null && !output.isReplicated()) {
-            PublishTicket.accept(ticket); // It had to be delivered at once or not at all: nothing to store either.
-            deadLetters.die(entry, DeathReason.EXPIRED);
-        } else {
-            storage.store(entry, ticket);
-            storage.countHeaders(entry);
-            ready.append(entry);
-            head.dropOverflow();
-            head.dropExpired(nowMillis);
-            deliveries.readAhead(false);
-        }
-        return true;
-    }
-
-    private QueueEntry newEntry(Message message, @Nullable Stamp stamp, long nowMillis) {
-        long expiresAtMillis = head.limits().expiry(message, nowMillis);
-        return QueueEntry.of(
-                message, nextPosition++, expiresAtMillis, message.header().priority(), stamp);
-    }
-
-    /** Under {@code at-least-once}, dead messages count until their dead letters are safe, as in RabbitMQ. */
-    private boolean wouldOverflow(Message message) {
-        int dead = settings.deadLettersAtLeastOnce() ? 1 : 0;
-        return head.limits()
-                .requireRefusal(
-                        ready.count() + dead * deadLetters.count() + 1L,
-                        ready.bytes() + dead * deadLetters.bytes() + message.bodyBytes());
-    }
-
-    private void refuse(Message message, @Nullable PublishTicket ticket, long nowMillis) {
         if (!isClosed) {
-            counters.refused++;
-            if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX) {
-                deadLetters.refused(newEntry(message, null, nowMillis)); // A stamp would say that it was taken.
-            } else if (ticket == null) {
-                output.dropped(DeathReason.MAXLEN);
-            }
-        }
-        if (ticket != null) {
+            return intake.publish(settings, message, stamp, redelivered, ticket, nowMillis);
+        } else if (ticket != null) {
             ticket.refused();
         }
+        return false;
     }
 
     /** New messages get no lower position than this. */
     public void publishFrom(long position) {
-        nextPosition = Math.max(nextPosition, position);
+        intake.nextPosition = Math.max(intake.nextPosition, position);
     }
 
     /** The position that the next message gets. */
     public long nextPosition() {
-        return nextPosition;
+        return intake.nextPosition;
+    }
+
+    /** No ready or unsettled message has a lower position, and no later one will. */
+    public long oldestPosition() {
+        return Math.min(nextPosition(), statistics.oldestPosition());
     }
 
     // Messages out.
@@ -170,7 +125,9 @@ public final class MessageQueue {
      */
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
         lease.renew(nowMillis);
-        return deliveries.get(noAck, nowMillis);
+        Delivery delivery = deliveries.get(noAck, nowMillis);
+        feed.followUp(deliveries, nowMillis);
+        return delivery;
     }
 
     /** As {@link #settle}, for one acknowledgement. */
@@ -218,9 +175,9 @@ public final class MessageQueue {
         deadLetters.clear(storage::discard);
         ready.clear(storage::discard);
         if (hasMoreInLog) {
-            storage.deleteAll(nextPosition, unacked.positions());
+            storage.deleteAll(nextPosition(), unacked.positions());
         }
-        consumers.endDrains(false);
+        consumers.endDrains(feed);
         return count;
     }
 
@@ -321,20 +278,9 @@ public final class MessageQueue {
         consumers.resume(consumer);
     }
 
-    /**
-     * Turns a ready message into an outstanding delivery, because an earlier leader has delivered it.
-     *
-     * @param stored the message, as read from the log
-     * @param consumer whose prefetch limit it counts against, if any
-     * @return the attempt by which to settle it; {@link Resumed#REFUSED} if it is not ready
-     */
-    public int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer) {
-        return deliveries.claim(stored, consumer);
-    }
-
-    /** As {@link #claim}, for a delivery of this queue that is still outstanding. Its old attempt becomes invalid. */
-    public int keep(Delivery delivery, @Nullable QueueConsumer consumer) {
-        return deliveries.keep(delivery, consumer);
+    /** Gives resumed consumers the deliveries that they hold. */
+    public Claimable claims() {
+        return deliveries;
     }
 
     // The queue as a whole.
@@ -345,21 +291,18 @@ public final class MessageQueue {
      * @throws IllegalArgumentException if something differs that is fixed when a queue is declared
      */
     public void update(QueueSettings next, long nowMillis) {
-        if (settings.durable() != next.durable()
-                || settings.autoDelete() != next.autoDelete()
-                || settings.quorum() != next.quorum()
-                || settings.maxPriority() != next.maxPriority()
-                || settings.singleActiveConsumer() != next.singleActiveConsumer()) {
+        if (!settings.mayBecome(next)) {
             throw new IllegalArgumentException(
                     "these settings of " + this + " cannot change: from " + settings + " to " + next);
         }
         settings = next;
         if (!isClosed) {
-            head.adopt(next);
+            feed.adopt(next, nowMillis);
             deadLetters.adopt(next);
             lease.adopt(next, nowMillis);
-            head.dropOverflow();
-            head.dropExpired(nowMillis);
+            feed.dropOverflow();
+            feed.dropExpired(nowMillis);
+            feed.followUp(deliveries, nowMillis);
         }
     }
 
@@ -388,6 +331,7 @@ public final class MessageQueue {
     private void close() {
         isClosed = true;
         lease.cancel();
+        feed.close();
         ready.clear(entry -> {});
         deadLetters.clear(entry -> {});
         unacked.clear();
@@ -406,8 +350,8 @@ public final class MessageQueue {
     /** Does what is due. To be called at {@link #nextDeadline}, or later. */
     public void tick(long nowMillis) {
         ready.resume();
-        head.dropOverflow();
-        head.dropExpired(nowMillis);
+        feed.dropOverflow();
+        feed.dropExpired(nowMillis);
         if (lease.expire(nowMillis)) {
             output.unused(UnusedReason.EXPIRED);
         }
@@ -420,7 +364,7 @@ public final class MessageQueue {
     public long nextDeadline() {
         return Math.min(
                 Math.min(lease.endMillis(), consumers.awaitedUntilMillis()),
-                Math.min(deadLetters.retryAtMillis(), head.nextExpiryMillis()));
+                Math.min(deadLetters.retryAtMillis(), feed.nextDeadline()));
     }
 
     // The log.
@@ -430,6 +374,9 @@ public final class MessageQueue {
         if (recovered.last() >= 0) {
             publishFrom(recovered.last() + 1);
             ready.recover(recovered);
+        }
+        if (recovered.table() != null) {
+            feed.restoreTable(recovered.table());
         }
         deadLetters.recover(recovered.dead());
     }
@@ -448,7 +395,7 @@ public final class MessageQueue {
         } else {
             ready.loaded(loaded);
         }
-        head.dropOverflow();
+        feed.dropOverflow();
         deliveries.deliverReady(nowMillis);
     }
 
@@ -456,21 +403,17 @@ public final class MessageQueue {
     public void logEverything(boolean on) {
         storage.setLogsEverything(on);
         if (on) {
-            List<QueueEntry> held = new ArrayList<>();
-            ready.forEachHeld(held::add);
-            unacked.entries().forEach(held::add);
-            deadLetters.forEachHeld(held::add);
-            held.sort(Comparator.comparingLong(QueueEntry::position));
-            held.forEach(storage::log);
+            statistics.heldEntries().forEach(storage::log);
         }
     }
 
     /**
      * The position up to which messages may have been delivered, for the queue that runs on this log next. A queue with priorities
-     * does not deliver by position, so it also notes in the log which later messages have come back.
+     * does not deliver by position, so it also notes in the log which later messages have come back. An elastic queue saves its table.
      */
     public long noteSeen() {
-        return ready.noteSeen(unacked.count() > 0, nextPosition);
+        feed.saveTable();
+        return ready.noteSeen(unacked.count() > 0, nextPosition());
     }
 
     /** Whether, since the last call, messages came back, or died and are kept: only now can these be paged out. */
@@ -493,12 +436,16 @@ public final class MessageQueue {
      * @param accumulates whether the caller may hold any number of messages; then the load waits until memory can be reserved
      */
     public boolean awaitsLoad(boolean accumulates, long nowMillis) {
-        return head.awaitsLoad(accumulates, nowMillis);
+        boolean awaits = feed.awaitsLoad(accumulates, nowMillis);
+        if (awaits) {
+            feed.followUp(deliveries, nowMillis);
+        }
+        return awaits;
     }
 
     /** Whether a load of the next message is in flight. */
     public boolean isLoading() {
-        return ready.next().isHeadComing();
+        return feed.isLoading();
     }
 
     // Its state.
@@ -541,7 +488,7 @@ public final class MessageQueue {
     }
 
     public QueueStat stat() {
-        return statistics.stat(nextPosition);
+        return statistics.stat(nextPosition());
     }
 
     @Override

@@ -21,7 +21,7 @@ final class PagedSequence {
 
     static final int MAX_LOAD_MESSAGES = 4096;
 
-    /** The ticket of the sequence of dead letters. The ticket of any other is its index in the {@link Backlog}. */
+    /** The ticket of the sequence of dead letters. The ticket of any other is its index in the {@link PriorityBacklog}. */
     static final int DEAD = -1;
 
     private static final long UNKNOWN = Long.MIN_VALUE;

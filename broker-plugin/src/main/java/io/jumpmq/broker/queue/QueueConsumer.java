@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.elastic.MemberOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,7 @@ public final class QueueConsumer {
     private final boolean exclusive;
     private final int prefetch;
     private final int priority;
+    private final MemberOptions options;
 
     boolean needsCredit;
 
@@ -44,15 +46,24 @@ public final class QueueConsumer {
 
     boolean inRotation;
 
-    /**
-     * A consumer that no queue knows yet.
-     *
-     * @param noAck messages count as acknowledged when they are delivered
-     * @param exclusive wants the queue for itself
-     * @param prefetch how many messages it may have unacknowledged; 0 for any number. Means nothing with {@code noAck}
-     * @param needsCredit whether each delivery needs credit; {@link MessageQueue#requireCredit} changes it
-     * @param priority messages go to those of the highest priority while these can take some; usually 0
-     */
+    /** Its member of an elastic queue, also after it has left. */
+    @Nullable ElasticMember member;
+
+    boolean standsBy;
+
+    /** A consumer that no queue knows yet. */
+    public QueueConsumer(ConsumerEndpoint endpoint, Subscription terms) {
+        this.endpoint = endpoint;
+        this.tag = terms.tag();
+        this.noAck = terms.noAck();
+        this.exclusive = terms.exclusive();
+        this.prefetch = terms.prefetch();
+        this.needsCredit = terms.needsCredit();
+        this.priority = terms.priority();
+        this.options = terms.member();
+    }
+
+    /** The same, from the parts of a {@link Subscription} without member options. */
     public QueueConsumer(
             ConsumerEndpoint endpoint,
             String tag,
@@ -61,13 +72,7 @@ public final class QueueConsumer {
             int prefetch,
             boolean needsCredit,
             int priority) {
-        this.endpoint = endpoint;
-        this.tag = tag;
-        this.noAck = noAck;
-        this.exclusive = exclusive;
-        this.prefetch = prefetch;
-        this.needsCredit = needsCredit;
-        this.priority = priority;
+        this(endpoint, new Subscription(tag, noAck, exclusive, prefetch, needsCredit, priority));
     }
 
     public ConsumerEndpoint endpoint() {
@@ -92,6 +97,15 @@ public final class QueueConsumer {
 
     public int priority() {
         return priority;
+    }
+
+    MemberOptions options() {
+        return options;
+    }
+
+    /** Whether it gets nothing from its elastic queue: another consumer of its member is active, or that owns no bucket. Any thread. */
+    public boolean standsBy() {
+        return standsBy;
     }
 
     /** How many messages it has that it did not acknowledge yet. On the queue's loop. */

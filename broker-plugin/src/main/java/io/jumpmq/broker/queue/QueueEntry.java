@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There is one of these for each message that a queue has in memory: 56 bytes, fields in this order for their reason only.
  */
-public sealed class QueueEntry {
+public sealed class QueueEntry permits QueueEntry.Stamped, BucketEntry {
     /** For {@link #expiresAtMillis}: never. */
     static final long NEVER = Long.MAX_VALUE;
 
@@ -59,14 +59,18 @@ public sealed class QueueEntry {
         return null;
     }
 
+    int bucket() {
+        return Delivery.NO_BUCKET;
+    }
+
     /** An immutable copy, as a log stores it. */
     public LogListener.Stored stored(boolean isPersistent) {
         return new LogListener.Stored(
-                position, message, expiresAtMillis, deliveryCount, death(), isPersistent, annotated, stamp());
+                position, message, expiresAtMillis, deliveryCount, death(), isPersistent, annotated, stamp(), bucket());
     }
 
     Delivery delivery(int attempt) {
-        return new Delivery(message, position, attempt, acquiredCount, deliveryCount);
+        return new Delivery(message, position, attempt, acquiredCount, deliveryCount, bucket());
     }
 
     /** Why it died, until its dead letter is safe. */
@@ -99,7 +103,7 @@ public sealed class QueueEntry {
         return expiresAtMillis;
     }
 
-    /** From 0 to 255. It selects the message's sequence in the {@link Backlog}. */
+    /** From 0 to 255. It selects the message's sequence in the {@link PriorityBacklog}. */
     public int priority() {
         return Byte.toUnsignedInt(priority);
     }
@@ -129,7 +133,7 @@ public sealed class QueueEntry {
         return message.bodyBytes();
     }
 
-    private static final class Stamped extends QueueEntry {
+    static final class Stamped extends QueueEntry {
         private final Stamp stamp;
 
         Stamped(Message message, long position, long expiresAtMillis, int priority, Stamp stamp) {

@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.elastic.ElasticEvent;
+
 /**
  * What a queue asks of its broker. Called on the queue's loop, in the middle of the queue's work: take note and return;
  * whatever is wanted of the queue in answer has to wait until its call has ended.
@@ -47,6 +49,9 @@ public interface QueueOutput {
     default boolean hasDeadLetterCredit() {
         return true;
     }
+
+    /** An elastic queue has something for the operator's log. */
+    default void report(ElasticEvent event) {}
 
     /** The queue should be deleted. Said once each time it falls out of use; it works on until it is deleted. */
     void unused(UnusedReason reason);

@@ -90,6 +90,18 @@ public record QueueSettings(
         REJECT_PUBLISH_DLX
     }
 
+    /** Whether they differ in nothing that is fixed when a queue is declared. */
+    boolean mayBecome(QueueSettings next) {
+        return durable == next.durable
+                && autoDelete == next.autoDelete
+                && quorum == next.quorum
+                && maxPriority == next.maxPriority
+                && singleActiveConsumer == next.singleActiveConsumer
+                && (elastic == null
+                        ? next.elastic == null
+                        : next.elastic != null && elastic.buckets() == next.elastic.buckets());
+    }
+
     /** A classic queue without any special rule. */
     public static QueueSettings plain(boolean durable, boolean autoDelete) {
         return new QueueSettings(

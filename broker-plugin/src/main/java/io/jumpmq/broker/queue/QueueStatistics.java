@@ -1,6 +1,12 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.elastic.ElasticFigures;
+import io.jumpmq.broker.elastic.ElasticSnapshot;
 import io.jumpmq.broker.message.Message;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Counts a queue's messages and their memory. Current on the queue's loop, a moment old on any other thread. */
 public final class QueueStatistics {
@@ -39,6 +45,16 @@ public final class QueueStatistics {
         return (int) (messages() - storage.pagedOut.count);
     }
 
+    /** These messages, by position. On the queue's loop. */
+    List<QueueEntry> heldEntries() {
+        List<QueueEntry> held = new ArrayList<>();
+        ready.forEachHeld(held::add);
+        unacked.entries().forEach(held::add);
+        deadLetters.forEachHeld(held::add);
+        held.sort(Comparator.comparingLong(QueueEntry::position));
+        return held;
+    }
+
     /** The size of their bodies. */
     long heldBytes() {
         return ready.bytes() + unacked.bytes() + deadLetters.bytes() - storage.pagedOut.bytes;
@@ -47,6 +63,26 @@ public final class QueueStatistics {
     /** The size of the ready messages' bodies. */
     public long readyBytes() {
         return ready.bytes();
+    }
+
+    /** The footprint of the ready messages that consumers could catch up on if publishers paused. */
+    public long lagBytes() {
+        return ready.lagBytes();
+    }
+
+    /** No ready or unsettled message has a lower position; {@link Long#MAX_VALUE} if there is none. */
+    long oldestPosition() {
+        return unacked.entries().mapToLong(QueueEntry::position).reduce(ready.firstPosition(), Math::min);
+    }
+
+    /** Null unless the queue is elastic. */
+    public @Nullable ElasticFigures elasticFigures() {
+        return ready instanceof BucketBacklog buckets ? ElasticStatistics.figures(buckets) : null;
+    }
+
+    /** Null unless the queue is elastic. On the queue's loop. */
+    public @Nullable ElasticSnapshot snapshot(long nowMillis) {
+        return ready instanceof BucketBacklog buckets ? ElasticStatistics.snapshot(buckets, nowMillis) : null;
     }
 
     /** All memory that the queue's messages take, with their places in the log's index and reservations for loads. */

@@ -265,6 +265,12 @@ final class QueueStorage {
     QueueEntry loaded(LogListener.Stored stored, int priority, Sum.PagedOut part) {
         QueueEntry entry =
                 QueueEntry.of(stored.message(), stored.position(), stored.expiresAtMillis(), priority, stored.stamp());
+        loaded(entry, stored, part);
+        return entry;
+    }
+
+    /** The same, with a new entry that the caller has made. */
+    void loaded(QueueEntry entry, LogListener.Stored stored, Sum.PagedOut part) {
         entry.annotated = stored.annotated();
         entry.logged = true;
         entry.persistent = isPersistent(stored.message());
@@ -273,7 +279,6 @@ final class QueueStorage {
         entry.setDeath(stored.death());
         countHeaders(entry);
         countPagedOut(-1, -entry.bodyBytes(), entry.persistent, part);
-        return entry;
     }
 
     /** A message cannot be read. The log keeps what is left of it until the queue is purged. */

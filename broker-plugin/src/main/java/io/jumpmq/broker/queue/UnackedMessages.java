@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * takes the same few steps however many there are, and none costs an object.
  */
 final class UnackedMessages {
-    private static final int MIN_PLACES = 16;
+    private static final int MIN_PLACES = 8;
 
     /** As many places as this are kept when it gets empty. */
     private static final int MAX_SPARE_PLACES = 4096;

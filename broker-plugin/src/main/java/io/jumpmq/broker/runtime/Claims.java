@@ -1,8 +1,8 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.queue.Claimable;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.QueueConsumer;
 import io.jumpmq.broker.queue.Resumed;
 import io.jumpmq.broker.queue.Resumption;
@@ -18,14 +18,14 @@ final class Claims {
     private static final Comparator<Resumption.Claim> STRENGTH = Comparator.comparingLong(Resumption.Claim::epoch)
             .thenComparing(claim -> claim.consumer() != Resumption.Claim.NO_CONSUMER);
 
-    private final MessageQueue core;
+    private final Claimable core;
     private final long oldestEpoch;
 
     /** The strongest claim to each position. */
     private final Map<Long, Resumption.Claim> strongest = new HashMap<>();
 
     /** @param oldestEpoch claims from earlier epochs are void, because their positions may name other messages now */
-    Claims(MessageQueue core, long oldestEpoch, List<PendingResumption> group) {
+    Claims(Claimable core, long oldestEpoch, List<PendingResumption> group) {
         this.core = core;
         this.oldestEpoch = oldestEpoch;
         for (PendingResumption pending : group) {
@@ -55,7 +55,7 @@ final class Claims {
             } else if (delivery != null) {
                 attempts.add(core.keep(delivery, consumer));
             } else if (pending.isGone(claim.position())) {
-                attempts.add(Resumed.GONE);
+                attempts.add(core.holdBucket(claim, consumer));
             } else if (stored != null && strongest.remove(claim.position(), claim)) {
                 attempts.add(core.claim(stored, consumer));
             } else {

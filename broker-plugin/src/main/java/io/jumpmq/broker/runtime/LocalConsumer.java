@@ -23,18 +23,7 @@ final class LocalConsumer implements ConsumerEndpoint {
     private final Receiver<Subscriber.Cancellation> cancellations;
 
     LocalConsumer(Loop home, Loop loop, Subscription terms, Subscriber subscriber) {
-        this(
-                home,
-                loop,
-                subscriber,
-                endpoint -> new QueueConsumer(
-                        endpoint,
-                        terms.tag(),
-                        terms.noAck(),
-                        terms.exclusive(),
-                        terms.prefetch(),
-                        terms.needsCredit(),
-                        terms.priority()));
+        this(home, loop, subscriber, endpoint -> new QueueConsumer(endpoint, terms));
     }
 
     private LocalConsumer(

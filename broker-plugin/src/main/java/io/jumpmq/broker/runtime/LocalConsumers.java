@@ -85,7 +85,9 @@ final class LocalConsumers {
     boolean serves(long number) {
         QueueConsumer active = core.activeConsumer();
         LocalConsumer known = byNumber.get(number);
-        return active == null || (known != null && known.consumer() == active);
+        return active == null
+                ? known == null || !known.consumer().standsBy()
+                : known != null && known.consumer() == active;
     }
 
     /** @param then runs when the consumer has left; if the queue goes with its last consumer, when that is deleted */

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.elastic.ElasticEvent;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.DeadLetter;
 import io.jumpmq.broker.queue.DeathReason;
@@ -142,6 +143,11 @@ final class LocalOutput implements QueueOutput {
     @Override
     public void dropped(DeathReason reason) {
         context.counters().drops().count(reason.dropReason(), queue, 1);
+    }
+
+    @Override
+    public void report(ElasticEvent event) {
+        context.queues().report(queue, event);
     }
 
     @Override

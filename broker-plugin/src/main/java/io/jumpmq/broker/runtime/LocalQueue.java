@@ -1,6 +1,8 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.elastic.ElasticFigures;
+import io.jumpmq.broker.elastic.ElasticSnapshot;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -383,13 +385,24 @@ final class LocalQueue implements QueueLeader {
 
     @Override
     public void stat(Loop from, Receiver<QueueReply<QueueStat>> answer) {
-        ask(
-                from,
-                answer,
-                () -> loop.send(
-                        from,
-                        answer,
-                        deletion.isOpen() ? new QueueReply.Answered<>(core.stat()) : new QueueReply.Unreachable<>()));
+        describe(from, answer, core::stat);
+    }
+
+    @Override
+    public void snapshot(Loop from, Receiver<QueueReply<ElasticSnapshot>> answer) {
+        describe(from, answer, () -> core.statistics().snapshot(loop.nowMillis()));
+    }
+
+    private <R> void describe(Loop from, Receiver<QueueReply<R>> answer, Supplier<@Nullable R> description) {
+        ask(from, answer, () -> {
+            R value = deletion.isOpen() ? description.get() : null;
+            loop.send(from, answer, value == null ? new QueueReply.Unreachable<>() : new QueueReply.Answered<>(value));
+        });
+    }
+
+    @Override
+    public @Nullable ElasticFigures elasticFigures() {
+        return core.statistics().elasticFigures();
     }
 
     @Override

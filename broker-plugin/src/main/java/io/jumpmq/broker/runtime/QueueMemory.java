@@ -1,7 +1,6 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.flow.MemoryBudget;
-import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.MessageQueue;
 
 /** One queue's account with the node's {@link MemoryBudget}: it pages the queue out, and throttles its publishers. On the queue's loop. */
@@ -85,10 +84,7 @@ final class QueueMemory {
             sampledMillis = now;
             throttleBytes = budget.throttleBytes();
         }
-        boolean isBehind = now < fastUntilMillis
-                && (long) queue.ready() * Message.OVERHEAD_BYTES
-                                + queue.statistics().readyBytes()
-                        > throttleBytes;
+        boolean isBehind = now < fastUntilMillis && queue.statistics().lagBytes() > throttleBytes;
         if (isBehind != throttled) {
             throttled = isBehind;
         }

@@ -2,6 +2,7 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.CatalogActor;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.elastic.ElasticEvent;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,7 @@ public final class QueueRegistry {
     private volatile boolean isExpirySuspended;
     private volatile int defaultDeliveryLimit = Integer.MAX_VALUE;
     private volatile ConsumerExit consumerExit = ConsumerExit.LEFT;
+    private volatile BiConsumer<QueueRecord, ElasticEvent> elasticEvents = (queue, event) -> {};
 
     /** A registry without queues. */
     public QueueRegistry(
@@ -190,6 +193,15 @@ public final class QueueRegistry {
 
     int defaultDeliveryLimit() {
         return defaultDeliveryLimit;
+    }
+
+    /** Sets the receiver of what elastic queues report. It is called on their loops. */
+    public void reportTo(BiConsumer<QueueRecord, ElasticEvent> receiver) {
+        elasticEvents = receiver;
+    }
+
+    void report(QueueRecord queue, ElasticEvent event) {
+        elasticEvents.accept(queue, event);
     }
 
     /** Writes every persistent message at once, without waiting for a quick acknowledgement. Before clients connect. */

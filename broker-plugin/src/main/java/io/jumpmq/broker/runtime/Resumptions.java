@@ -150,7 +150,7 @@ final class Resumptions {
         List<PendingResumption> group =
                 candidates.stream().filter(PendingResumption::isReady).toList();
         ReplicaSet set = queue.replicas();
-        Claims claims = new Claims(core, oldestEpoch(set), group);
+        Claims claims = new Claims(core.claims(), oldestEpoch(set), group);
         List<Joining> joining = new ArrayList<>();
         List<Runnable> answers = new ArrayList<>();
         for (PendingResumption one : group) {

@@ -202,6 +202,11 @@ final class Amqp10Header extends MessageHeader {
     }
 
     @Override
+    public @Nullable String groupId() {
+        return propertiesSection().groupId();
+    }
+
+    @Override
     public FieldTable headers() {
         return headers(name -> true);
     }

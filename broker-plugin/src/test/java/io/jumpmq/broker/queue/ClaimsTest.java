@@ -105,8 +105,8 @@ class ClaimsTest {
         test.queue.pageOut(0);
         assertThat(test.queue.awaitsLoad(false, test.now)).isTrue();
 
-        assertThat(test.queue.claim(log.kept.get(2L), null)).isPositive();
-        assertThat(test.queue.claim(log.kept.get(2L), null)).isEqualTo(Resumed.REFUSED);
+        assertThat(test.queue.claims().claim(log.kept.get(2L), null)).isPositive();
+        assertThat(test.queue.claims().claim(log.kept.get(2L), null)).isEqualTo(Resumed.REFUSED);
         test.consume("other", 0);
         log.answerAll(test.now);
 

@@ -2,40 +2,45 @@ package io.jumpmq.broker.queue;
 
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the head of a {@link Backlog} deliverable: drops what is expired or over the length limit, and loads what is paged out. */
-final class BacklogHead {
-    private final Backlog ready;
+/** Feeds all consumers from the head of a {@link PriorityBacklog}. Their {@link Dispatcher} chooses one for each message. */
+final class HeadFeed implements Feed {
+    private final PriorityBacklog ready;
+    private final Consumers consumers;
     private final UnackedMessages unacked;
     private final DeadLettering deadLetters;
     private final QueueStorage storage;
     private final QueueOutput output;
     private QueueLimits limits;
 
-    BacklogHead(
+    HeadFeed(
             QueueSettings settings,
-            Backlog ready,
+            PriorityBacklog ready,
+            Consumers consumers,
             UnackedMessages unacked,
             DeadLettering deadLetters,
             QueueStorage storage,
             QueueOutput output) {
         this.limits = new QueueLimits(settings);
         this.ready = ready;
+        this.consumers = consumers;
         this.unacked = unacked;
         this.deadLetters = deadLetters;
         this.storage = storage;
         this.output = output;
     }
 
-    void adopt(QueueSettings settings) {
+    @Override
+    public void adopt(QueueSettings settings, long nowMillis) {
         limits = new QueueLimits(settings);
     }
 
-    QueueLimits limits() {
+    @Override
+    public QueueLimits limits() {
         return limits;
     }
 
-    /** Drops the oldest messages while the queue is over its length limit. */
-    void dropOverflow() {
+    @Override
+    public void dropOverflow() {
         while (limits.requireDrop(ready.count(), ready.bytes())) {
             if (ready.head() == null) {
                 load(ready.next(), deadLetters.isBehind());
@@ -45,11 +50,8 @@ final class BacklogHead {
         }
     }
 
-    /**
-     * Drops expired messages from the head; one behind another message waits until it gets there. Paged-out messages are not loaded
-     * for this while dead letters wait, because the log is read faster than these are written.
-     */
-    void dropExpired(long nowMillis) {
+    @Override
+    public void dropExpired(long nowMillis) {
         while (ready.count() > 0) {
             PagedSequence first = ready.nextToExpire(nowMillis, !deadLetters.isBehind());
             if (first == null || first.headExpiresAtMillis() > nowMillis) {
@@ -62,20 +64,64 @@ final class BacklogHead {
         }
     }
 
-    /** When {@link #dropExpired} has something to do. */
-    long nextExpiryMillis() {
+    @Override
+    public long nextDeadline() {
         PagedSequence first = ready.nextToExpire(Long.MIN_VALUE, !deadLetters.isBehind());
         return first == null ? QueueEntry.NEVER : first.headExpiresAtMillis();
     }
 
+    @Override
+    public @Nullable QueueConsumer passThrough(QueueEntry entry) {
+        QueueConsumer consumer = ready.count() == 0 ? consumers.next(entry) : null;
+        if (consumer != null) {
+            ready.passed(entry);
+        }
+        return consumer;
+    }
+
+    @Override
+    public void deliver(Deliveries deliveries, long nowMillis) {
+        boolean hasDelivered = false;
+        for (QueueEntry next = next(nowMillis); next != null; next = next(nowMillis)) {
+            QueueConsumer consumer = consumers.next(next);
+            if (consumer == null) {
+                break;
+            }
+            deliveries.deliver(consumer, ready.take());
+            hasDelivered = true;
+        }
+        readAhead(hasDelivered);
+        consumers.endDrains(this);
+    }
+
+    @Override
+    public void followUp(Deliveries deliveries, long nowMillis) {
+        readAhead(false);
+    }
+
+    @Override
+    public @Nullable QueueEntry fetch(long nowMillis) {
+        return next(nowMillis) == null ? null : ready.take();
+    }
+
+    @Override
+    public boolean isLoading() {
+        return ready.next().isHeadComing();
+    }
+
+    @Override
+    public boolean isLoadingFor(QueueConsumer consumer) {
+        return isLoading();
+    }
+
     /** The next message that has not expired; null if none is ready, or it is paged out. */
-    @Nullable QueueEntry next(long nowMillis) {
+    private @Nullable QueueEntry next(long nowMillis) {
         dropExpired(nowMillis);
         return ready.head();
     }
 
-    /** See {@link MessageQueue#awaitsLoad}. */
-    boolean awaitsLoad(boolean accumulates, long nowMillis) {
+    @Override
+    public boolean awaitsLoad(boolean accumulates, long nowMillis) {
         if (next(nowMillis) != null || ready.count() == 0) {
             return false;
         }
@@ -84,8 +130,11 @@ final class BacklogHead {
     }
 
     /** Loads the head for consumers, and more only while they take messages: otherwise loading and paging out could alternate forever. */
-    void readAhead(boolean hasDelivered) {
-        if (storage.pagedOut.count > 0 && ready.next().isRunningLow() && (hasDelivered || ready.head() == null)) {
+    private void readAhead(boolean hasDelivered) {
+        if (consumers.count() > 0
+                && storage.pagedOut.count > 0
+                && ready.next().isRunningLow()
+                && (hasDelivered || ready.head() == null)) {
             load(ready.next(), true);
         }
     }

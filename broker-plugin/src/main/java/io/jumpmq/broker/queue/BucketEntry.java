@@ -1,0 +1,32 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.message.Message;
+import org.jspecify.annotations.Nullable;
+
+/** A message in an elastic queue. */
+final class BucketEntry extends QueueEntry {
+    private final int bucket;
+    private final @Nullable Stamp stamp;
+
+    /** While it is ready: the next message in memory of its {@link BucketLine}. */
+    @Nullable BucketEntry next;
+
+    /** While it is unsettled: whether its bucket's holder has it. */
+    boolean isWithHolder;
+
+    BucketEntry(Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, int bucket) {
+        super(message, position, expiresAtMillis, 0);
+        this.stamp = stamp;
+        this.bucket = bucket;
+    }
+
+    @Override
+    int bucket() {
+        return bucket;
+    }
+
+    @Override
+    public @Nullable Stamp stamp() {
+        return stamp;
+    }
+}

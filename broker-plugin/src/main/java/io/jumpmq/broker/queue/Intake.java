@@ -1,0 +1,101 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.QueueSettings.Overflow;
+import org.jspecify.annotations.Nullable;
+
+/** Gives published messages their positions, and passes each to a consumer or into the backlog, or refuses it. */
+final class Intake {
+    private final Backlog ready;
+    private final Feed feed;
+    private final Deliveries deliveries;
+    private final DeadLettering deadLetters;
+    private final QueueStorage storage;
+    private final QueueOutput output;
+    private final QueueCounters counters;
+
+    /** The position that the next message gets. */
+    long nextPosition;
+
+    Intake(
+            Backlog ready,
+            Feed feed,
+            Deliveries deliveries,
+            DeadLettering deadLetters,
+            QueueStorage storage,
+            QueueOutput output,
+            QueueCounters counters) {
+        this.ready = ready;
+        this.feed = feed;
+        this.deliveries = deliveries;
+        this.deadLetters = deadLetters;
+        this.storage = storage;
+        this.output = output;
+        this.counters = counters;
+    }
+
+    /** See {@link MessageQueue#publish}. */
+    boolean publish(
+            QueueSettings settings,
+            Message message,
+            @Nullable Stamp stamp,
+            boolean redelivered,
+            @Nullable PublishTicket ticket,
+            long nowMillis) {
+        if (wouldOverflow(settings, message)) {
+            refuse(settings, message, ticket, nowMillis);
+            return false;
+        }
+        counters.published++;
+        QueueEntry entry = newEntry(message, stamp, nowMillis);
+        if (redelivered) {
+            entry.markPossiblyAcquired();
+            ready.markSeen(entry);
+        }
+        QueueConsumer consumer = feed.passThrough(entry);
+        if (consumer != null) {
+            if (consumer.noAck()) {
+                PublishTicket.accept(ticket); // It leaves in this moment: nothing to store.
+            } else {
+                storage.store(entry, ticket);
+            }
+            deliveries.deliver(consumer, entry);
+        } else if (feed.limits().forbidWaiting() && settings.deadLetterExchange() == null && !output.isReplicated()) {
+            PublishTicket.accept(ticket); // It had to be delivered at once or not at all: nothing to store either.
+            deadLetters.die(entry, DeathReason.EXPIRED);
+        } else {
+            storage.store(entry, ticket);
+            storage.countHeaders(entry);
+            ready.append(entry);
+            feed.dropOverflow();
+            feed.dropExpired(nowMillis);
+            feed.followUp(deliveries, nowMillis);
+        }
+        return true;
+    }
+
+    private QueueEntry newEntry(Message message, @Nullable Stamp stamp, long nowMillis) {
+        return ready.newEntry(message, nextPosition++, feed.limits().expiry(message, nowMillis), stamp, nowMillis);
+    }
+
+    /** Under {@code at-least-once}, dead messages count until their dead letters are safe, as in RabbitMQ. */
+    private boolean wouldOverflow(QueueSettings settings, Message message) {
+        int dead = settings.deadLettersAtLeastOnce() ? 1 : 0;
+        return feed.limits()
+                .requireRefusal(
+                        ready.count() + dead * deadLetters.count() + 1L,
+                        ready.bytes() + dead * deadLetters.bytes() + message.bodyBytes());
+    }
+
+    private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {
+        counters.refused++;
+        if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX) {
+            deadLetters.refused(newEntry(message, null, nowMillis)); // A stamp would say that it was taken.
+        } else if (ticket == null) {
+            output.dropped(DeathReason.MAXLEN);
+        }
+        if (ticket != null) {
+            ticket.refused();
+        }
+    }
+}
