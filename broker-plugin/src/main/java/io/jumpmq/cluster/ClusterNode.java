@@ -75,6 +75,7 @@ public final class ClusterNode {
     private final ClusterAdmin admin;
     private final CompletableFuture<Void> forgotten = new CompletableFuture<>();
     private @Nullable LocalOwners owners;
+    private @Nullable DataReports dataReports;
     private boolean wasMember;
 
     /** A node that has not started yet. */
@@ -215,13 +216,11 @@ public final class ClusterNode {
      * @return completed when the node has caught up with the log; exceptionally if it has to be tried again
      */
     public CompletableFuture<?> recordStart(Broker broker, MessageStore store) {
-        if (!store.mayHaveLostData()) {
-            return broker.commands().releaseEarlierIncarnations();
-        }
-        CompletableFuture<?> renewed = log.catalog().cluster().replicates()
-                ? broker.commands().administer(List.of(new Command.RenewReplicas(self)))
-                : CompletableFuture.completedFuture(null);
-        return renewed.thenCompose(unused -> {
+        CompletableFuture<?> reported = log.onLoop(() -> {
+            dataReports = new DataReports(wiring.incarnation, loop, log, store);
+            return dataReports.beforeStart();
+        });
+        return reported.thenCompose(unused -> {
             store.clearLostData();
             return broker.commands().releaseEarlierIncarnations();
         });
@@ -385,6 +384,9 @@ public final class ClusterNode {
         evictions.update();
         if (owners != null) {
             owners.releaseClosed();
+        }
+        if (dataReports != null) {
+            dataReports.tick();
         }
     }
 

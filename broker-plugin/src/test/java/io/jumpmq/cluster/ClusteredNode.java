@@ -181,6 +181,12 @@ final class ClusteredNode {
         return disks;
     }
 
+    /** Replaces the disks of a node that is down. */
+    void restore(SimulatedDisks image) {
+        disks = image;
+        raftStore.setBack();
+    }
+
     /** The process is killed, or the power goes. */
     void crash() {
         Run ended = run;

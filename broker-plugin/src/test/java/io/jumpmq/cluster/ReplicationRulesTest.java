@@ -9,10 +9,14 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.runtime.QueueRegistry;
+import io.jumpmq.store.SimulatedDisks;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /** The rules that keep confirmed messages safe. Each test fails if its rule is removed. */
@@ -264,6 +268,57 @@ class ReplicationRulesTest extends ReplicationScenario {
                 "the repaired node has the message again",
                 () -> cluster.flushed(queue, leader).contains(lost));
         assertThat(queue.set().replicaOn(leader.id()).generation()).isGreaterThan(1);
+    }
+
+    @Test
+    void aLeaderThatIsRestoredFromAnImageOfItsLastRunDoesNotDestroyLaterMessages() throws IOException {
+        start(3);
+        publish(leader, 1);
+        cluster.run(1_500);
+        SimulatedDisks image = leader.disks().crash(new SplittableRandom(1));
+        List<String> later = publish(follower, 2);
+        cluster.run(1_200);
+        restoreLeaderAndExpect(image, later);
+    }
+
+    @Test
+    void aLeaderThatIsRestoredFromAnEarlierRunDoesNotDestroyLaterMessages() throws IOException {
+        start(3);
+        cluster.run(1_500);
+        cluster.nodes().forEach(faults::crash);
+        SimulatedDisks image = leader.disks().crash(new SplittableRandom(1));
+        startAll();
+        restoreLeaderAndExpect(image, publish(follower, 2));
+    }
+
+    @Test
+    void aPowerLossOfAllNodesUnderLoadLeavesAllReplicasInSync() throws IOException {
+        start(3);
+        for (int i = 0; i < 10; i++) {
+            publish(leader, 1);
+            cluster.run(200);
+        }
+        cluster.nodes().forEach(faults::crash);
+        startAll();
+        assertThat(queue.replicas()).allMatch(replica -> replica.generation() == 1);
+    }
+
+    private void restoreLeaderAndExpect(SimulatedDisks image, List<String> later) throws IOException {
+        ClusteredNode restored = cluster.leader(queue);
+        assertThat(restored).isSameAs(leader);
+        cluster.nodes().forEach(faults::crash);
+        Set<String> lacking = new HashSet<>(later);
+        faults.damaged.put(restored.id(), lacking);
+        restored.restore(image);
+        startAll();
+        cluster.await("the catch-up", () -> cluster.flushed(queue, restored).containsAll(later));
+        lacking.clear();
+        assertThat(queue.set().replicaOn(restored.id()).generation()).isEqualTo(2);
+    }
+
+    private void startAll() throws IOException {
+        faults.healAll();
+        cluster.await("the starts", () -> cluster.nodes().stream().allMatch(ClusteredNode::hasBegun));
     }
 
     // No position is given twice.

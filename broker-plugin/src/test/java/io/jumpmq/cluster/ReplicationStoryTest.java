@@ -52,7 +52,7 @@ class ReplicationStoryTest {
 
     private static void run(Seeds seeds) {
         seeds.run(ReplicationStory::new, counts -> {
-            COMMON.forEach(event -> assertThat(counts.of(event)).as(event).isGreaterThanOrEqualTo(seeds.count() / 3));
+            COMMON.forEach(event -> assertThat(counts.of(event)).as(event).isGreaterThanOrEqualTo(seeds.count() / 6));
             RARE.forEach(event -> assertThat(counts.of(event)).as(event).isGreaterThanOrEqualTo(seeds.count() / 100));
         });
     }

@@ -97,6 +97,12 @@ final class SimulatedRaftStore implements RaftStore {
         }
     }
 
+    /** The disk was set back to an earlier copy, so the next start may lack what was flushed. */
+    void setBack() {
+        flushedIndex = 0;
+        flushedTerm = 0;
+    }
+
     /** Watches one that is open, of a node with a disk of its own. */
     Optional<RestoredRaftState> open(DiskRaftStore.Opened opened) {
         long flushed = flushedIndex;

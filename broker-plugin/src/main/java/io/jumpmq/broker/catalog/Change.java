@@ -141,6 +141,14 @@ public sealed interface Change {
         }
     }
 
+    /** The highest version that a node's data directory has had, and the incarnation that reported last. */
+    record DataVersionReported(Incarnation node, long version) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.dataVersionReported(this);
+        }
+    }
+
     /** Other nodes are down, cut off or drained than before. */
     record AvailabilityChanged(NodeAvailability availability) implements Shrinking {
         @Override
@@ -470,6 +478,8 @@ public sealed interface Change {
         R replicasChanged(ReplicasChanged change);
 
         R availabilityChanged(AvailabilityChanged change);
+
+        R dataVersionReported(DataVersionReported change);
 
         R queueDeleted(QueueDeleted change);
 

@@ -81,7 +81,8 @@ public final class ChangeCodec {
             .add(39, Change.ConnectionEvicted.class)
             .add(40, Change.EvictionCompleted.class)
             .add(41, Change.ReplicasChanged.class, Map.of("replicas", REPLICA_SET))
-            .add(42, Change.AvailabilityChanged.class);
+            .add(42, Change.AvailabilityChanged.class)
+            .add(50, Change.DataVersionReported.class);
 
     private ChangeCodec() {}
 

@@ -453,6 +453,14 @@ public sealed interface Command {
         }
     }
 
+    /** The version of a node's data directory. If an incarnation's first report is below an earlier one, the node has lost data. */
+    record ReportDataVersion(Incarnation node, long version) implements OfReplicas {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.reportDataVersion(this);
+        }
+    }
+
     /**
      * The controller's view of the nodes. Queues whose leader is lost fail over.
      *
@@ -500,6 +508,8 @@ public sealed interface Command {
         R forceLeader(ForceLeader command);
 
         R renewReplicas(RenewReplicas command);
+
+        R reportDataVersion(ReportDataVersion command);
 
         R reportReach(ReportReach command);
 

@@ -64,7 +64,8 @@ public final class CommandCodec {
             .add(36, Command.ForceLeader.class)
             .add(37, Command.RenewReplicas.class)
             .add(38, Command.ReportReach.class)
-            .add(39, Command.DrainNode.class);
+            .add(39, Command.DrainNode.class)
+            .add(50, Command.ReportDataVersion.class);
 
     private CommandCodec() {}
 

@@ -172,6 +172,11 @@ final class Decisions implements Command.Visitor<List<Change>> {
     }
 
     @Override
+    public List<Change> reportDataVersion(Command.ReportDataVersion command) {
+        return lifecycle.reportDataVersion(command.node(), command.version());
+    }
+
+    @Override
     public List<Change> reportReach(Command.ReportReach command) {
         NodeAvailability now = catalog.cluster().availability();
         return now.version() != command.version()

@@ -50,6 +50,19 @@ final class NodeLifecycle {
         return endBefore(node.next(0), Removal.keepingDurableExchanges(), exchange -> false);
     }
 
+    List<Change> reportDataVersion(Incarnation node, long version) {
+        long known = catalog.cluster().dataVersion(node.node());
+        List<Change> changes = new ArrayList<>();
+        if (version < known && catalog.cluster().awaitsDataVersion(node)) {
+            changes.addAll(new ReplicaPlan(catalog)
+                    .editAll(draft -> draft.mayHaveLostData(node.node()))
+                    .changes());
+        }
+        changes.add(new Change.DataVersionReported(node, Math.max(version, known)));
+        return changes;
+    }
+
+    /** A node that has not reported its data version, as its earlier incarnations did, runs on a copy from before replication began. */
     List<Change> start(Incarnation now) {
         Incarnation known = catalog.incarnation(now.node());
         if (known != null && !known.endedBefore(now)) {
@@ -66,7 +79,12 @@ final class NodeLifecycle {
         if (catalog.cluster().replicates()) {
             changes.addAll(cleared(now.node())
                     .starting(now)
-                    .editAll(queue -> !endsBefore(queue, now), draft -> draft.restarted(now.node()))
+                    .editAll(queue -> !endsBefore(queue, now), draft -> {
+                        if (catalog.cluster().awaitsDataVersion(now)) {
+                            draft.mayHaveLostData(now.node());
+                        }
+                        draft.restarted(now.node());
+                    })
                     .changes());
         }
         return changes;

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.VolatileLog;
 import io.jumpmq.metrics.StoreFigures;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** Where the node keeps messages. */
 public interface MessageStore {
@@ -42,6 +43,16 @@ public interface MessageStore {
         @Override
         public void clearLostData() {
             // There is no mark.
+        }
+
+        @Override
+        public long dataVersion() {
+            return 0;
+        }
+
+        @Override
+        public CompletableFuture<?> writeDataVersion(long version) {
+            return CompletableFuture.completedFuture(null);
         }
 
         @Override
@@ -111,6 +122,12 @@ public interface MessageStore {
 
     /** Removes that mark, once the catalog has durably recorded the loss. Any thread; takes effect a moment later. */
     void clearLostData();
+
+    /** The number that was last written with {@link #writeDataVersion}; 0: none. Any thread. */
+    long dataVersion();
+
+    /** Durably writes a number by which a cluster recognizes an older copy of the data directory. Any thread. */
+    CompletableFuture<?> writeDataVersion(long version);
 
     /** Opens a backup of all that is flushed. Any thread but a loop's: it waits for the disk. */
     Backup backup() throws IOException;

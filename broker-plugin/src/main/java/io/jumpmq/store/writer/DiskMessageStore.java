@@ -12,6 +12,7 @@ import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.metrics.DiskCounters;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.metrics.StoreFigures;
+import io.jumpmq.store.catalog.DataVersionFile;
 import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.SlotReader;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -56,6 +58,7 @@ public final class DiskMessageStore implements MessageStore {
     private final LogReader reader;
     private final Backups backups;
     private final LostDataMark lostData;
+    private final DataVersionFile dataVersion;
     private final DiskCounters diskCounters;
     private final StoreCounters counters = new StoreCounters();
     private final OpenQueues queues = new OpenQueues();
@@ -71,6 +74,7 @@ public final class DiskMessageStore implements MessageStore {
             Options options,
             SlotReader slots,
             LostDataMark lostData,
+            DataVersionFile dataVersion,
             Backups backups,
             DiskCounters diskCounters) {
         this.context = context;
@@ -78,6 +82,7 @@ public final class DiskMessageStore implements MessageStore {
         this.maxUnflushedBytes = options.maxUnflushedBytes;
         this.backups = backups;
         this.lostData = lostData;
+        this.dataVersion = dataVersion;
         this.diskCounters = diskCounters;
         DeferredMessages deferred = new DeferredMessages();
         this.reader = new LogReader(segments, deferred, slots, options.stopsAtDamage, counters, this::ask);
@@ -148,6 +153,25 @@ public final class DiskMessageStore implements MessageStore {
     @Override
     public void clearLostData() {
         context.files().runInOrder(lostData::clear);
+    }
+
+    @Override
+    public long dataVersion() {
+        return dataVersion.version();
+    }
+
+    @Override
+    public CompletableFuture<?> writeDataVersion(long version) {
+        CompletableFuture<?> written = new CompletableFuture<>();
+        context.files().run(() -> {
+            try {
+                dataVersion.write(version);
+                written.complete(null);
+            } catch (IOException e) {
+                written.completeExceptionally(e);
+            }
+        });
+        return written;
     }
 
     @Override

@@ -198,6 +198,20 @@ class ReplicaDecisionsTest {
     }
 
     @Test
+    void aNodeThatStartsWithALowerDataVersionOrWithoutOneHasLostData() {
+        for (int number = 1; number <= 3; number++) {
+            cluster.run(new Command.ReportDataVersion(cluster.catalog.incarnation(node(number)), 7));
+        }
+        cluster.run(new Command.ReportDataVersion(cluster.next(1), 6));
+        cluster.run(new Command.ReportDataVersion(cluster.next(2), 7));
+        for (int number = 1; number <= 3; number++) {
+            cluster.start(number);
+        }
+        assertThat(set().inSync()).isEqualTo(nodes(2));
+        assertThat(cluster.catalog.cluster().dataVersion(node(1))).isEqualTo(7);
+    }
+
+    @Test
     void aQueueWithoutAReplicaInSyncIsDownUntilALeaderIsForced() {
         Command force = new Command.ForceLeader(V, "q", node(3));
         assertThatThrownBy(() -> cluster.run(force)).hasMessageContaining("no leader needs to be forced");
