@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ElasticUpgrade;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.catalog.UnlimitedDeliveries;
 import io.jumpmq.broker.loop.Loop;
@@ -232,6 +233,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         for (int i = 0; i < batch.commands().size(); i++) {
             try { // An older node that cannot read an entry stops following the log.
                 catalog().cluster().requireProposable(batch.commands().get(i));
+                ElasticUpgrade.requireProposable(batch.commands().get(i), catalog());
                 UnlimitedDeliveries.requireKnown(
                         batch.commands().get(i), catalog().cluster());
             } catch (AmqpException e) {

@@ -265,6 +265,9 @@ public final class Catalog {
                 if (placed != null) {
                     all.add(placed);
                 }
+                if (!queue.memberWeights().isEmpty()) {
+                    all.add(MemberWeight.change(queue, queue.memberWeights()));
+                }
             }
             for (ExchangeRecord exchange : vhost.exchangesInOrder()) {
                 exchange.bindings.forEach(binding -> all.add(added(exchange, binding)));

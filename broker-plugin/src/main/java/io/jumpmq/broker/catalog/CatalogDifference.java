@@ -160,6 +160,8 @@ final class CatalogDifference {
             return destination(one.vhost(), DestinationKind.QUEUE, one.name());
         } else if (change instanceof Change.Placement one) {
             return List.of("place", one.vhost(), one.name());
+        } else if (change instanceof Change.MemberWeightsSet one) {
+            return List.of("member weights", one.id());
         } else if (change instanceof Change.UserPut one) {
             return List.of("user", one.name());
         } else if (change instanceof Change.PermissionSet one) {
@@ -192,6 +194,8 @@ final class CatalogDifference {
             return new Change.ExchangeDeleted(one.vhost(), one.name());
         } else if (change instanceof Change.QueueDeclared one) {
             return new Change.QueueDeleted(one.vhost(), one.name());
+        } else if (change instanceof Change.MemberWeightsSet one) {
+            return new Change.MemberWeightsSet(one.vhost(), one.name(), one.id(), List.of());
         } else if (change instanceof Change.UserPut one) {
             return new Change.UserDeleted(one.name());
         } else if (change instanceof Change.PermissionSet one) {

@@ -78,6 +78,7 @@ public sealed interface Change {
      * @param id never used for another queue
      * @param home the node that has its messages, and the incarnation that it ends with if it is not recoverable
      * @param owner the connection it is exclusive to; null: none
+     * @param elastic not implied by the arguments: earlier releases stored {@code x-elastic} and ignored it
      */
     record QueueDeclared(
             String vhost,
@@ -87,8 +88,22 @@ public sealed interface Change {
             boolean autoDelete,
             Incarnation home,
             @Nullable ConnectionId owner,
-            FieldTable arguments)
+            FieldTable arguments,
+            boolean elastic)
             implements Change {
+        /** One that is not elastic. */
+        public QueueDeclared(
+                String vhost,
+                String name,
+                long id,
+                boolean durable,
+                boolean autoDelete,
+                Incarnation home,
+                @Nullable ConnectionId owner,
+                FieldTable arguments) {
+            this(vhost, name, id, durable, autoDelete, home, owner, arguments, false);
+        }
+
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.queueDeclared(this);
@@ -101,7 +116,7 @@ public sealed interface Change {
 
         /** The same with another home. */
         public QueueDeclared at(Incarnation newHome) {
-            return new QueueDeclared(vhost, name, id, durable, autoDelete, newHome, owner, arguments);
+            return new QueueDeclared(vhost, name, id, durable, autoDelete, newHome, owner, arguments, elastic);
         }
     }
 
@@ -146,6 +161,18 @@ public sealed interface Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.dataVersionReported(this);
+        }
+    }
+
+    /**
+     * These are all the weights that operators have set for the members of an elastic queue.
+     *
+     * @param id the queue's, so that a snapshot tells its weights from those of an earlier queue of that name
+     */
+    record MemberWeightsSet(String vhost, String name, long id, List<MemberWeight> weights) implements Change {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.memberWeightsSet(this);
         }
     }
 
@@ -480,6 +507,8 @@ public sealed interface Change {
         R availabilityChanged(AvailabilityChanged change);
 
         R dataVersionReported(DataVersionReported change);
+
+        R memberWeightsSet(MemberWeightsSet change);
 
         R queueDeleted(QueueDeleted change);
 

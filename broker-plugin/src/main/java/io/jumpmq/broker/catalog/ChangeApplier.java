@@ -86,6 +86,15 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
+    public Boolean memberWeightsSet(Change.MemberWeightsSet set) {
+        QueueRecord queue = vhost(set.vhost(), set).requireQueue(set.name());
+        if (queue.weigh(set.weights())) {
+            observer.queueSettingsChanged(queue);
+        }
+        return false;
+    }
+
+    @Override
     public Boolean queueDeleted(Change.QueueDeleted deleted) {
         QueueRecord queue = vhost(deleted.vhost(), deleted).queues.remove(deleted.name());
         if (queue != null) {

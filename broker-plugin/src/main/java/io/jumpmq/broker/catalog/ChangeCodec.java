@@ -35,6 +35,15 @@ public final class ChangeCodec {
             },
             in -> in.isReadable() ? FieldCodecs.TEXT.read(in) : "");
 
+    /** A last field that older records lack. It is omitted when false. */
+    private static final Codec<Boolean> TRAILING_FLAG = new Codec<>(
+            (out, flag) -> {
+                if (flag) {
+                    out.writeBoolean(true);
+                }
+            },
+            in -> in.isReadable() && in.readBoolean());
+
     private static final Codec<Change.TopicPermissionSet> TOPIC_PERMISSION = StoredTopicPermission.CODEC.map(
             set -> new Change.TopicPermissionSet(set.vhost(), set.user(), set.exchange(), set.permission()),
             set -> new StoredTopicPermission(set.vhost(), set.user(), set.exchange(), set.permission()));
@@ -45,7 +54,11 @@ public final class ChangeCodec {
     private static final TaggedCodec<Change> CHANGES = new TaggedCodec<Change>()
             .addReadOnly(1, RecordCodec.of(Change.ExchangeDeclared.class, Map.of("home", NO_HOME)))
             .add(2, Change.ExchangeDeleted.class)
-            .addReadOnly(3, RecordCodec.of(Change.QueueDeclared.class, Map.of("home", NO_HOME, "owner", OLD_OWNER)))
+            .addReadOnly(
+                    3,
+                    RecordCodec.of(
+                            Change.QueueDeclared.class,
+                            Map.of("home", NO_HOME, "owner", OLD_OWNER, "elastic", TRAILING_FLAG)))
             .add(4, Change.QueueDeleted.class)
             .add(5, Change.BindingAdded.class)
             .add(6, Change.BindingRemoved.class)
@@ -65,7 +78,10 @@ public final class ChangeCodec {
             .add(23, Change.GlobalParameterSet.class)
             .add(24, Change.GlobalParameterCleared.class)
             .add(25, Change.RingNoted.class)
-            .add(26, Change.QueueDeclared.class, Map.of("owner", nullable(ConnectionId.class)))
+            .add(
+                    26,
+                    Change.QueueDeclared.class,
+                    Map.of("owner", nullable(ConnectionId.class), "elastic", TRAILING_FLAG))
             .add(27, Change.ExchangeDeclared.class)
             .add(28, Change.NodeStarted.class)
             .add(29, Change.QueueIdsReserved.class)
@@ -82,6 +98,7 @@ public final class ChangeCodec {
             .add(40, Change.EvictionCompleted.class)
             .add(41, Change.ReplicasChanged.class, Map.of("replicas", REPLICA_SET))
             .add(42, Change.AvailabilityChanged.class)
+            .add(43, Change.MemberWeightsSet.class)
             .add(50, Change.DataVersionReported.class);
 
     private ChangeCodec() {}

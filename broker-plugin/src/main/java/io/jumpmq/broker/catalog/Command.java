@@ -132,6 +132,14 @@ public sealed interface Command {
         }
     }
 
+    /** Sets or removes operators' weights for named members of an elastic queue. Other members keep theirs. */
+    record SetMemberWeights(String vhost, String name, List<MemberWeight> weights) implements InVirtualHost {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.setMemberWeights(this);
+        }
+    }
+
     /** Binds a queue or an exchange to an exchange. */
     record Bind(
             String vhost,
@@ -490,6 +498,8 @@ public sealed interface Command {
         R declareQueue(DeclareQueue command);
 
         R deleteQueue(DeleteQueue command);
+
+        R setMemberWeights(SetMemberWeights command);
 
         R moveQueue(MoveQueue command);
 

@@ -65,6 +65,7 @@ public final class CommandCodec {
             .add(37, Command.RenewReplicas.class)
             .add(38, Command.ReportReach.class)
             .add(39, Command.DrainNode.class)
+            .add(40, Command.SetMemberWeights.class)
             .add(50, Command.ReportDataVersion.class);
 
     private CommandCodec() {}

@@ -7,6 +7,7 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -52,9 +53,10 @@ final class Decisions implements Command.Visitor<List<Change>> {
         List<Change> raised = UnlimitedDeliveries.requireKnown(command, catalog.cluster());
         requireAlive(command.connection());
         VirtualHost vhost = vhost(command);
-        List<Change> declared = topology.declareQueue(vhost, command, catalog.highestQueueId() + 1).stream()
-                .flatMap(queue -> locator.place(queue, vhost.policies(), command).stream())
-                .toList();
+        List<Change> declared =
+                topology.declareQueue(vhost, command, catalog.highestQueueId() + 1, catalog.cluster()).stream()
+                        .flatMap(queue -> locator.place(queue, vhost.policies(), command).stream())
+                        .toList();
         return followedBy(declared, raised);
     }
 
@@ -68,6 +70,13 @@ final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> deleteQueue(Command.DeleteQueue command) {
         return topology.deleteQueue(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> setMemberWeights(Command.SetMemberWeights command) {
+        QueueRecord queue = vhost(command).requireQueue(command.name());
+        Map<String, Integer> weights = MemberWeight.applied(queue, command.weights());
+        return weights.equals(queue.memberWeights()) ? List.of() : List.of(MemberWeight.change(queue, weights));
     }
 
     @Override
@@ -211,6 +220,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> admitMember(Command.AdmitMember command) {
+        ElasticUpgrade.requireAdmissible(command, catalog);
         return lifecycle.admit(command);
     }
 

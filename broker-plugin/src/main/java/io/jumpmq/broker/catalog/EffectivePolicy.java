@@ -57,17 +57,19 @@ public record EffectivePolicy(
         if (operator != null) {
             operator.definition()
                     .forEach((key, bound) ->
-                            merged.merge(key, bound, (users, operators) -> tighter(key, users, operators)));
+                            merged.merge(key, bound, (users, operators) -> combined(key, users, operators)));
         }
         return merged;
     }
 
-    /** A negative bound is none, and a number of replicas is a lower bound. */
-    private static Object tighter(String key, Object users, Object operators) {
-        if (users instanceof Long a && operators instanceof Long b) {
-            return a < 0 || b < 0 || key.equals(GroupSize.POLICY_KEY) ? Math.max(a, b) : Math.min(a, b);
-        }
-        return operators;
+    private static Object combined(String key, Object users, Object operators) {
+        return users instanceof Long a && operators instanceof Long b ? tighter(key, a, b) : operators;
+    }
+
+    /** A negative bound is none, as is a bucket prefetch of 0, and a number of replicas is a lower bound. */
+    static long tighter(String key, long a, long b) {
+        long lowest = key.equals(ElasticArguments.BUCKET_PREFETCH) ? 1 : 0;
+        return a < lowest || b < lowest || key.equals(GroupSize.POLICY_KEY) ? Math.max(a, b) : Math.min(a, b);
     }
 
     @Nullable Long number(String key) {

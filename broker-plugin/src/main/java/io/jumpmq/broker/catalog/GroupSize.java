@@ -44,7 +44,7 @@ final class GroupSize {
                     && size(value).findAny().isEmpty()) {
                 String reason = Inequivalence.isInteger(value)
                         ? "\"expected at least 1, got " + value + "\""
-                        : QueueArguments.whyNoInteger(value);
+                        : ArgumentReader.whyNoInteger(value);
                 throw new AmqpException(
                         ReplyCode.PRECONDITION_FAILED,
                         "invalid arg '" + name + "' for queue '" + queue.name() + "' in vhost '" + queue.vhost() + "': "

@@ -30,11 +30,11 @@ final class Inequivalence {
     /** Compares the arguments that count, in their alphabetical order. */
     static void require(FieldTable received, FieldTable current, List<String> names, Object resource) {
         for (String name : new TreeSet<>(names)) {
-            Object asked = received.get(name);
-            Object existing = current.get(name);
-            if (received.has(name) == current.has(name) && same(asked, existing)) {
+            if (same(received, current, name)) {
                 continue;
             }
+            Object asked = received.get(name);
+            Object existing = current.get(name);
             boolean ofOneType =
                     asked != null && existing != null && typeOf(asked).equals(typeOf(existing));
             throw differs(
@@ -44,6 +44,11 @@ final class Inequivalence {
                             ? "received '" + asked + "' but current is '" + existing + "'"
                             : "received " + told(received, name) + " but current is " + told(current, name));
         }
+    }
+
+    /** Whether both lack an argument, or have the same value for it. */
+    static boolean same(FieldTable received, FieldTable current, String name) {
+        return received.has(name) == current.has(name) && same(received.get(name), current.get(name));
     }
 
     private static boolean same(@Nullable Object a, @Nullable Object b) {

@@ -83,6 +83,12 @@ public record Policy(
             0L,
             "max-length-bytes",
             0L,
+            ElasticArguments.BUCKET_PREFETCH,
+            0L,
+            ElasticArguments.MEMBER_GRACE,
+            0L,
+            ElasticArguments.MEMBER_TTL,
+            0L,
             DELIVERY_LIMIT,
             Long.MIN_VALUE);
 
@@ -97,6 +103,12 @@ public record Policy(
             "maximum length",
             "max-length-bytes",
             "maximum length in bytes",
+            ElasticArguments.BUCKET_PREFETCH,
+            "bucket prefetch",
+            ElasticArguments.MEMBER_GRACE,
+            "member grace period",
+            ElasticArguments.MEMBER_TTL,
+            "member TTL",
             DELIVERY_LIMIT,
             "delivery limit");
 

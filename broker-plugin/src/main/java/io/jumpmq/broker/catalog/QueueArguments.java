@@ -1,5 +1,7 @@
 package io.jumpmq.broker.catalog;
 
+import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
+
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.QueueSettings.Overflow;
 import io.jumpmq.value.AmqpException;
@@ -8,6 +10,7 @@ import io.jumpmq.value.LongString;
 import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
@@ -40,9 +43,6 @@ final class QueueArguments {
             "x-queue-version",
             "x-" + QueueLocator.LEADER);
 
-    /** Ten years: RabbitMQ's bound on times. */
-    private static final long MAX_MILLIS = 315_360_000_000L;
-
     private static final int MAX_PRIORITIES = 255;
     private static final List<String> NOT_FOR_QUORUM = List.of(
             "x-max-priority",
@@ -63,11 +63,13 @@ final class QueueArguments {
 
     private final String queue;
     private final FieldTable arguments;
+    private final ArgumentReader given;
     private final EffectivePolicy policy;
 
-    private QueueArguments(String queue, FieldTable arguments, EffectivePolicy policy) {
-        this.queue = queue;
-        this.arguments = arguments;
+    private QueueArguments(Change.QueueDeclared declared, EffectivePolicy policy) {
+        this.queue = ArgumentReader.describe(declared);
+        this.arguments = declared.arguments();
+        this.given = new ArgumentReader(declared, NAMES);
         this.policy = policy;
     }
 
@@ -76,9 +78,9 @@ final class QueueArguments {
      *
      * @throws AmqpException when it asks for what makes no sense
      */
-    static QueueSettings settings(Change.QueueDeclared declared, EffectivePolicy policy) {
-        String queue = "queue '" + declared.name() + "' in vhost '" + declared.vhost() + "'";
-        return new QueueArguments(queue, declared.arguments(), policy).read(declared);
+    static QueueSettings settings(
+            Change.QueueDeclared declared, EffectivePolicy policy, Map<String, Integer> memberWeights) {
+        return new QueueArguments(declared, policy).read(declared, memberWeights);
     }
 
     /** Whether a queue that was declared with these is a quorum queue. */
@@ -86,25 +88,25 @@ final class QueueArguments {
         return "quorum".equals(arguments.text(TYPE));
     }
 
-    private QueueSettings read(Change.QueueDeclared declared) {
+    private QueueSettings read(Change.QueueDeclared declared, Map<String, Integer> memberWeights) {
         boolean quorum = isQuorum();
         requireFitting(quorum, declared);
         requireKnownModes();
         String deadLetterExchange = deadLetterExchange();
-        String deadLetterKey = text("x-dead-letter-routing-key");
+        String deadLetterKey = given.text("x-dead-letter-routing-key");
         if (deadLetterKey != null && deadLetterExchange == null) {
-            throw invalid("x-dead-letter-routing-key", "routing_key_but_no_dlx_defined");
+            throw given.invalid("x-dead-letter-routing-key", "routing_key_but_no_dlx_defined");
         }
         if (deadLetterKey != null && !ShortString.fits(deadLetterKey)) {
-            throw invalid("x-dead-letter-routing-key", "{max_bytes_exceeded," + ShortString.MAX_BYTES + "}");
+            throw given.invalid("x-dead-letter-routing-key", "{max_bytes_exceeded," + ShortString.MAX_BYTES + "}");
         }
-        OptionalLong priorities = number("x-max-priority", Long.MAX_VALUE);
+        OptionalLong priorities = given.number("x-max-priority", Long.MAX_VALUE);
         if (priorities.orElse(0) > MAX_PRIORITIES) {
-            throw invalid("x-max-priority", "{max_value_exceeded," + priorities.orElse(0) + "}");
+            throw given.invalid("x-max-priority", "{max_value_exceeded," + priorities.orElse(0) + "}");
         }
-        OptionalLong expires = number("x-expires", MAX_MILLIS);
+        OptionalLong expires = given.number("x-expires", MAX_MILLIS);
         if (expires.isPresent() && expires.getAsLong() == 0) {
-            throw invalid("x-expires", "{value_zero,0}");
+            throw given.invalid("x-expires", "{value_zero,0}");
         }
         OptionalInt deliveryLimit = deliveryLimit();
         Overflow overflow = overflow();
@@ -113,25 +115,26 @@ final class QueueArguments {
                 quorum,
                 declared.durable(),
                 declared.autoDelete(),
-                bound("message-ttl", number("x-message-ttl", MAX_MILLIS)),
+                bound("message-ttl", given.number("x-message-ttl", MAX_MILLIS)),
                 bound("expires", expires),
-                bound("max-length", number("x-max-length", Long.MAX_VALUE)),
-                bound("max-length-bytes", number("x-max-length-bytes", Long.MAX_VALUE)),
+                bound("max-length", given.number("x-max-length", Long.MAX_VALUE)),
+                bound("max-length-bytes", given.number("x-max-length-bytes", Long.MAX_VALUE)),
                 overflow,
                 exchange,
                 deadLetterKey == null ? policy.text("dead-letter-routing-key") : deadLetterKey,
                 atLeastOnce() && quorum && exchange != null && overflow == Overflow.REJECT_PUBLISH,
                 (int) priorities.orElse(0),
                 deliveryLimit,
-                truth("x-single-active-consumer"),
-                consumerTimeout());
+                given.truth("x-single-active-consumer"),
+                consumerTimeout(),
+                declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights) : null);
     }
 
     /** A negative limit means none: the other of argument and policy counts then, but not the server's default. */
     private OptionalInt deliveryLimit() {
         Long ofPolicy = policy.number(Policy.DELIVERY_LIMIT);
         return LongStream.concat(
-                        integer(DELIVERY_LIMIT).stream(),
+                        given.integer(DELIVERY_LIMIT).stream(),
                         ofPolicy == null ? LongStream.empty() : LongStream.of(ofPolicy))
                 .mapToInt(limit -> limit < 0 ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, limit))
                 .min();
@@ -139,7 +142,7 @@ final class QueueArguments {
 
     /** A policy may name any time; it is cut to the argument's maximum, so that a deadline cannot overflow. */
     private OptionalLong consumerTimeout() {
-        return bound("consumer-timeout", number("x-consumer-timeout", MAX_MILLIS)).stream()
+        return bound("consumer-timeout", given.number("x-consumer-timeout", MAX_MILLIS)).stream()
                 .map(millis -> Math.min(millis, MAX_MILLIS))
                 .findAny();
     }
@@ -167,22 +170,22 @@ final class QueueArguments {
 
     /** How a queue keeps its messages, and where, is not decided here; that the words are known is the client's business. */
     private void requireKnownModes() {
-        String mode = text("x-queue-mode");
+        String mode = given.text("x-queue-mode");
         if (mode != null && !mode.equals("default") && !mode.equals("lazy")) {
-            throw invalid("x-queue-mode", "\"unsupported queue mode '" + mode + "'\"");
+            throw given.invalid("x-queue-mode", "\"unsupported queue mode '" + mode + "'\"");
         }
-        String locator = text("x-" + QueueLocator.LEADER);
+        String locator = given.text("x-" + QueueLocator.LEADER);
         if (locator != null && !QueueLocator.isKnown(locator)) {
-            throw invalid("x-" + QueueLocator.LEADER, "invalid_queue_locator_arg");
+            throw given.invalid("x-" + QueueLocator.LEADER, "invalid_queue_locator_arg");
         }
-        OptionalLong version = number("x-queue-version", Long.MAX_VALUE);
+        OptionalLong version = given.number("x-queue-version", Long.MAX_VALUE);
         if (version.isPresent() && version.getAsLong() != 1 && version.getAsLong() != 2) {
-            throw invalid("x-queue-version", "\"unsupported queue version '" + version.getAsLong() + "'\"");
+            throw given.invalid("x-queue-version", "\"unsupported queue version '" + version.getAsLong() + "'\"");
         }
     }
 
     private boolean isQuorum() {
-        String type = text(TYPE);
+        String type = given.text(TYPE);
         if (type == null || type.equals("classic")) {
             return false;
         } else if (type.equals("quorum")) {
@@ -190,33 +193,33 @@ final class QueueArguments {
         } else if (type.equals("stream")) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "streams are not supported: " + queue);
         }
-        throw invalid(TYPE, "\"unsupported queue type '" + type + "'\"");
+        throw given.invalid(TYPE, "\"unsupported queue type '" + type + "'\"");
     }
 
     private Overflow overflow() {
-        String asked = text("x-overflow");
+        String asked = given.text("x-overflow");
         String overflow = asked == null ? policy.text("overflow") : asked;
         return switch (overflow == null ? "drop-head" : overflow) {
             case "drop-head" -> Overflow.DROP_HEAD;
             case "reject-publish" -> Overflow.REJECT_PUBLISH;
             case "reject-publish-dlx" -> Overflow.REJECT_PUBLISH_DLX;
-            default -> throw invalid("x-overflow", "invalid_overflow");
+            default -> throw given.invalid("x-overflow", "invalid_overflow");
         };
     }
 
     /** Counts only together with {@code reject-publish}, as in RabbitMQ: what is dropped at the head cannot be kept. */
     private boolean atLeastOnce() {
-        String asked = text("x-dead-letter-strategy");
+        String asked = given.text("x-dead-letter-strategy");
         String strategy = asked == null ? policy.text("dead-letter-strategy") : asked;
         return switch (strategy == null ? "at-most-once" : strategy) {
             case "at-most-once" -> false;
             case "at-least-once" -> true;
-            default -> throw invalid("x-dead-letter-strategy", "invalid_dlx_strategy");
+            default -> throw given.invalid("x-dead-letter-strategy", "invalid_dlx_strategy");
         };
     }
 
     private @Nullable String deadLetterExchange() {
-        Object value = read("x-dead-letter-exchange");
+        Object value = given.read("x-dead-letter-exchange");
         if (!arguments.has("x-dead-letter-exchange")) {
             return null;
         } else if (value instanceof LongString text) {
@@ -225,62 +228,5 @@ final class QueueArguments {
         throw new AmqpException(
                 ReplyCode.PRECONDITION_FAILED,
                 "invalid type '" + Inequivalence.typeOf(value) + "' for arg 'x-dead-letter-exchange' in " + queue);
-    }
-
-    private @Nullable Object read(String name) {
-        if (!NAMES.contains(name)) {
-            throw new IllegalArgumentException("the argument " + name + " is not listed");
-        }
-        return arguments.get(name);
-    }
-
-    private @Nullable String text(String name) {
-        Object value = read(name);
-        if (!arguments.has(name)) {
-            return null;
-        } else if (value instanceof LongString text) {
-            return text.toString();
-        }
-        throw invalid(name, "{unacceptable_type," + Inequivalence.typeOf(value) + "}");
-    }
-
-    private boolean truth(String name) {
-        Object value = read(name);
-        if (value instanceof Boolean || !arguments.has(name)) {
-            return Boolean.TRUE.equals(value);
-        }
-        throw invalid(name, "{unacceptable_type," + Inequivalence.typeOf(value) + "}");
-    }
-
-    private OptionalLong integer(String name) {
-        Object value = read(name);
-        if (!arguments.has(name)) {
-            return OptionalLong.empty();
-        }
-        if (!(value instanceof Number integer) || !Inequivalence.isInteger(value)) {
-            throw invalid(name, whyNoInteger(value));
-        }
-        return OptionalLong.of(integer.longValue());
-    }
-
-    private OptionalLong number(String name, long max) {
-        OptionalLong given = integer(name);
-        long number = given.orElse(0);
-        if (number < 0) {
-            throw invalid(name, "{value_negative," + number + "}");
-        } else if (number > max) {
-            throw invalid(name, "{value_too_large," + number + "}");
-        }
-        return given;
-    }
-
-    /** RabbitMQ's words for a value that should be an integer. */
-    static String whyNoInteger(@Nullable Object value) {
-        return "\"expected integer, got " + Inequivalence.typeOf(value) + "\"";
-    }
-
-    private AmqpException invalid(String name, String reason) {
-        return new AmqpException(
-                ReplyCode.PRECONDITION_FAILED, "invalid arg '" + name + "' for " + queue + ": " + reason);
     }
 }

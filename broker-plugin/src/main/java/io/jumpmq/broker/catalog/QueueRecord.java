@@ -8,14 +8,19 @@ import io.jumpmq.plugin.Destination;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
+import java.util.Collections;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** A queue as the catalog knows it. */
 public final class QueueRecord implements Destination {
     private final Change.QueueDeclared declared;
     private volatile EffectivePolicy policy;
+    private volatile Map<String, Integer> memberWeights = Map.of();
     private volatile QueueSettings settings;
 
     /** Where it has gone; null: it is where it was declared. */
@@ -30,15 +35,37 @@ public final class QueueRecord implements Destination {
     QueueRecord(Change.QueueDeclared declared, EffectivePolicy policy) {
         this.declared = declared;
         this.policy = policy;
-        this.settings = QueueArguments.settings(declared, policy);
+        this.settings = QueueArguments.settings(declared, policy, memberWeights);
     }
 
     /** Follows other policies; whether that changes the rules. */
     boolean adopt(EffectivePolicy newPolicy) {
         policy = newPolicy;
+        return updateSettings();
+    }
+
+    /** Replaces the operators' weights; whether that changes the rules. */
+    boolean weigh(List<MemberWeight> weights) {
+        Map<String, Integer> byMember = new TreeMap<>();
+        weights.forEach(one -> byMember.put(one.member(), one.weight()));
+        memberWeights = Collections.unmodifiableMap(byMember);
+        return updateSettings();
+    }
+
+    private boolean updateSettings() {
         QueueSettings before = settings;
-        settings = QueueArguments.settings(declared, newPolicy);
+        settings = QueueArguments.settings(declared, policy, memberWeights);
         return !settings.equals(before);
+    }
+
+    /** Whether it spreads keys over its consumers. */
+    public boolean isElastic() {
+        return declared.elastic();
+    }
+
+    /** The weights that operators have set for its named members, in the order of their ids. */
+    public Map<String, Integer> memberWeights() {
+        return memberWeights;
     }
 
     /** The policies that count for this queue. */

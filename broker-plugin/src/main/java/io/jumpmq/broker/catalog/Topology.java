@@ -16,6 +16,7 @@ import io.jumpmq.value.LongString;
 import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
 import java.util.List;
+import java.util.Map;
 
 /** Decides what becomes of the exchanges, queues and bindings of a virtual host. Changes nothing. */
 final class Topology {
@@ -98,7 +99,9 @@ final class Topology {
         return new Removal().exchange(exchange).changes();
     }
 
-    List<Change.QueueDeclared> declareQueue(VirtualHost vhost, Command.DeclareQueue declare, long id) {
+    List<Change.QueueDeclared> declareQueue(
+            VirtualHost vhost, Command.DeclareQueue declare, long id, ClusterRecord cluster) {
+        boolean knowsElastic = ElasticUpgrade.isComplete(cluster);
         QueueRecord existing = vhost.queue(declare.name());
         if (existing != null) {
             existing.requireAccess(declare.connection());
@@ -109,6 +112,9 @@ final class Topology {
             }
             Inequivalence.require(
                     typed(declare.arguments()), typed(existing.arguments()), QueueArguments.NAMES, existing);
+            if (knowsElastic) {
+                ElasticArguments.requireEquivalent(declare.arguments(), existing);
+            }
             return List.of();
         }
         requireShort("queue name", declare.name());
@@ -124,8 +130,9 @@ final class Topology {
                 declare.autoDelete(),
                 declare.connection().node(),
                 declare.exclusive() ? declare.connection() : null,
-                declare.arguments());
-        QueueArguments.settings(declared, EffectivePolicy.NONE); // Refuses what makes no sense.
+                declare.arguments(),
+                knowsElastic && ElasticArguments.asksForIt(declare.arguments()));
+        QueueArguments.settings(declared, EffectivePolicy.NONE, Map.of()); // Refuses what makes no sense.
         return List.of(declared);
     }
 

@@ -85,7 +85,8 @@ record ConnectionLease(Incarnation node, long number) {
                         queue.autoDelete(),
                         queue.home(),
                         own,
-                        queue.arguments());
+                        queue.arguments(),
+                        queue.elastic());
             }
         }
         return change;

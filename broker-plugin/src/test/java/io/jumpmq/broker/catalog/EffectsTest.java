@@ -29,6 +29,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class EffectsTest {
     private static final Map<String, Object> QUORUM = Map.of("x-queue-type", "quorum");
+    private static final Map<String, Object> ELASTIC = Map.of("x-elastic", true);
+    private static final String ELASTIC_TEST = "broker.catalog.ElasticDeclarationTest#*";
     private static final Map<String, Object> LETTERING = Map.of("x-dead-letter-exchange", "dlx");
     private static final Map<String, Object> SAFE_LETTERING =
             Map.of("x-queue-type", "quorum", "x-dead-letter-exchange", "dlx", "x-overflow", "reject-publish");
@@ -140,6 +142,27 @@ class EffectsTest {
                         QueueSettings::consumerTimeoutMillis,
                         OptionalLong.of(5),
                         "session.amqp091.ConsumerTimeoutTest#whatWasFetchedIsHeldNoLonger"));
+        effects.put(
+                "x-elastic", new Effect(true, Map.of(), settings -> settings.elastic() != null, true, ELASTIC_TEST));
+        effects.put(
+                "x-elastic-buckets",
+                new Effect(16, ELASTIC, settings -> settings.elastic().buckets(), 16, ELASTIC_TEST));
+        effects.put(
+                "x-hash-header",
+                new Effect("h", ELASTIC, settings -> settings.elastic().hashHeader(), "h", ELASTIC_TEST));
+        effects.put(
+                "x-hash-property",
+                new Effect(
+                        "group_id", ELASTIC, settings -> settings.elastic().hashProperty(), "group_id", ELASTIC_TEST));
+        effects.put(
+                "x-bucket-prefetch",
+                new Effect(5, ELASTIC, settings -> settings.elastic().bucketPrefetch(), 5, ELASTIC_TEST));
+        effects.put(
+                "x-member-grace",
+                new Effect(5, ELASTIC, settings -> settings.elastic().graceMillis(), 5L, ELASTIC_TEST));
+        effects.put(
+                "x-member-ttl",
+                new Effect(5, ELASTIC, settings -> settings.elastic().ttlMillis(), 5L, ELASTIC_TEST));
         return effects;
     }
 
@@ -157,7 +180,10 @@ class EffectsTest {
     void everyArgumentOfAQueueIsListed() {
         Set<String> listed = new TreeSet<>(arguments().keySet());
         listed.addAll(CHECKED_ONLY);
-        assertThat(listed).containsExactlyInAnyOrderElementsOf(QueueArguments.NAMES);
+        assertThat(listed)
+                .containsExactlyInAnyOrderElementsOf(
+                        Stream.concat(QueueArguments.NAMES.stream(), ElasticArguments.NAMES.stream())
+                                .toList());
     }
 
     static Stream<String> argumentNames() {

@@ -78,8 +78,9 @@ class FrozenBytesTest {
                 .as(sample.fields())
                 .hasSize(sample.fields().endsWith("groupSize=5)") ? 1 : 0));
         for (Sample sample : CHANGES) {
-            // The default queue type was added later, so a vhost's record is complete without it.
-            boolean hasOptionalEnd = sample.fields().endsWith("defaultQueueType=quorum)");
+            // These last fields were added later, so a record is complete without them.
+            boolean hasOptionalEnd = sample.fields().endsWith("defaultQueueType=quorum)")
+                    || sample.fields().endsWith("elastic=true)");
             assertThat(readablePrefixes(sample, FrozenBytesTest::change))
                     .as(sample.fields())
                     .hasSize(hasOptionalEnd ? 1 : 0);

@@ -1,0 +1,141 @@
+package io.jumpmq.broker.catalog;
+
+import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
+
+import io.jumpmq.broker.elastic.ElasticSettings;
+import io.jumpmq.ring.Assignment;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.ShortString;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The arguments and policy keys of an elastic queue. Earlier releases stored and ignored them, as RabbitMQ does, so they are neither
+ * read nor compared for a queue that is not elastic.
+ */
+final class ElasticArguments {
+    static final String BUCKET_PREFETCH = "bucket-prefetch";
+    static final String MEMBER_GRACE = "member-grace";
+    static final String MEMBER_TTL = "member-ttl";
+    static final List<String> POLICY_KEYS = List.of(BUCKET_PREFETCH, MEMBER_GRACE, MEMBER_TTL);
+
+    private static final String ELASTIC = "x-elastic";
+    private static final String BUCKETS = "x-elastic-buckets";
+    private static final String HEADER = "x-hash-header";
+    private static final String PROPERTY = "x-hash-property";
+
+    /** All that are read here; each is listed with what it does among the tests. */
+    static final List<String> NAMES =
+            List.of(ELASTIC, BUCKETS, HEADER, PROPERTY, "x-" + BUCKET_PREFETCH, "x-" + MEMBER_GRACE, "x-" + MEMBER_TTL);
+
+    private static final List<String> PROPERTIES =
+            List.of("correlation_id", "message_id", "timestamp", ElasticSettings.GROUP_ID);
+
+    /** As for basic.qos. */
+    private static final int MAX_PREFETCH = 65_535;
+
+    private final ArgumentReader given;
+    private final EffectivePolicy policy;
+
+    private ElasticArguments(Change.QueueDeclared declared, EffectivePolicy policy) {
+        this.given = new ArgumentReader(declared, NAMES);
+        this.policy = policy;
+    }
+
+    /** A value of the wrong type counts too, so that it is refused instead of giving a plain queue. */
+    static boolean asksForIt(FieldTable arguments) {
+        return arguments.has(ELASTIC) && !Boolean.FALSE.equals(arguments.get(ELASTIC));
+    }
+
+    /** Whether a declaration asks a plain queue to be elastic. One that repeats what an earlier release stored does not. */
+    static boolean wouldConvert(FieldTable arguments, QueueRecord existing) {
+        return !existing.isElastic()
+                && asksForIt(arguments)
+                && !Inequivalence.same(arguments, existing.arguments(), ELASTIC);
+    }
+
+    /** A declaration that omits all these arguments matches an elastic queue, so that applications need not know of them. */
+    static void requireEquivalent(FieldTable arguments, QueueRecord existing) {
+        if (existing.isElastic() && NAMES.stream().anyMatch(arguments::has)) {
+            Inequivalence.require(arguments, existing.arguments(), NAMES, existing);
+        } else if (wouldConvert(arguments, existing)) {
+            Inequivalence.require(arguments, existing.arguments(), List.of(ELASTIC), existing);
+        }
+    }
+
+    /**
+     * The rules that an elastic queue's declaration and policies ask for.
+     *
+     * @throws AmqpException PRECONDITION_FAILED when an argument is invalid, or cannot be combined with an elastic queue
+     */
+    static ElasticSettings settings(
+            Change.QueueDeclared declared, EffectivePolicy policy, Map<String, Integer> memberWeights) {
+        ElasticArguments arguments = new ElasticArguments(declared, policy);
+        arguments.requireCombinable(declared.arguments());
+        return arguments.read(memberWeights);
+    }
+
+    private void requireCombinable(FieldTable arguments) {
+        if (!given.truth(ELASTIC)) {
+            throw given.invalid(ELASTIC, "an elastic queue needs the value true");
+        } else if (arguments.has("x-max-priority")) {
+            throw given.invalid("x-max-priority", "an elastic queue keeps each key in order, so it has no priorities");
+        } else if (Boolean.TRUE.equals(arguments.get("x-single-active-consumer"))) {
+            throw given.invalid(
+                    "x-single-active-consumer",
+                    "an elastic queue delivers to all its members; consumers with one x-member-id stand by for each other");
+        }
+    }
+
+    private ElasticSettings read(Map<String, Integer> memberWeights) {
+        ElasticSettings defaults = ElasticSettings.DEFAULT;
+        long buckets = given.integer(BUCKETS).orElse(defaults.buckets());
+        if (buckets < Assignment.MIN_BUCKETS || buckets > Assignment.MAX_BUCKETS) {
+            throw given.invalid(
+                    BUCKETS,
+                    "expected " + Assignment.MIN_BUCKETS + " to " + Assignment.MAX_BUCKETS + ", got " + buckets);
+        }
+        String header = header();
+        String property = property();
+        if (header != null && property != null) {
+            throw given.invalid(PROPERTY, HEADER + " and " + PROPERTY + " are mutually exclusive");
+        }
+        return new ElasticSettings(
+                (int) buckets,
+                header,
+                property,
+                (int) bound(BUCKET_PREFETCH, MAX_PREFETCH, defaults.bucketPrefetch()),
+                bound(MEMBER_GRACE, MAX_MILLIS, defaults.graceMillis()),
+                bound(MEMBER_TTL, MAX_MILLIS, defaults.ttlMillis()),
+                memberWeights);
+    }
+
+    private @Nullable String header() {
+        String header = given.text(HEADER);
+        if (header != null && (header.isEmpty() || !ShortString.fits(header))) {
+            throw given.invalid(HEADER, "expected a header name of 1 to " + ShortString.MAX_BYTES + " bytes");
+        }
+        return header;
+    }
+
+    private @Nullable String property() {
+        String property = given.text(PROPERTY);
+        if (property != null && !PROPERTIES.contains(property)) {
+            throw given.invalid(PROPERTY, "expected one of " + String.join(", ", PROPERTIES));
+        }
+        return property;
+    }
+
+    /** The tighter of argument and policy. A policy may name any number; it is cut to the argument's maximum. */
+    private long bound(String key, long max, long byDefault) {
+        OptionalLong argument = given.number("x-" + key, max);
+        Long ofPolicy = policy.number(key);
+        if (ofPolicy == null) {
+            return argument.orElse(byDefault);
+        }
+        return Math.min(max, EffectivePolicy.tighter(key, argument.orElse(ofPolicy), ofPolicy));
+    }
+}

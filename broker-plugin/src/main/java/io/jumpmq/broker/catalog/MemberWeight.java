@@ -1,0 +1,74 @@
+package io.jumpmq.broker.catalog;
+
+import static io.jumpmq.broker.elastic.MemberOptions.ANONYMOUS_PREFIX;
+import static io.jumpmq.broker.elastic.MemberOptions.MAX_WEIGHT;
+
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * An operator's weight for a named member of an elastic queue. It overrides the weight that the member's consumer asks for.
+ *
+ * @param weight in a command, {@link #UNSET} removes the override
+ */
+public record MemberWeight(String member, int weight) {
+    public static final int UNSET = 0;
+
+    /** The most members of one queue that may have an operator's weight. */
+    public static final int MAX_MEMBERS = 1_000;
+
+    /**
+     * A queue's weights after these changes, in the order of the members' ids.
+     *
+     * @throws AmqpException PRECONDITION_FAILED if the queue is not elastic, or an id, a weight or their number is out of range
+     */
+    public static Map<String, Integer> applied(QueueRecord queue, List<MemberWeight> changes) {
+        if (!queue.isElastic()) {
+            throw refused(queue + " is not an elastic queue");
+        }
+        Map<String, Integer> weights = new TreeMap<>(queue.memberWeights());
+        for (MemberWeight change : changes) {
+            change.requireValid();
+            if (change.weight == UNSET) {
+                weights.remove(change.member);
+            } else {
+                weights.put(change.member, change.weight);
+            }
+        }
+        if (weights.size() > MAX_MEMBERS) {
+            throw refused(queue + " can keep weights for at most " + MAX_MEMBERS + " members, not " + weights.size()
+                    + ": remove some with 'jumpmq queues set --unset'");
+        }
+        return weights;
+    }
+
+    private void requireValid() {
+        if (member.isEmpty()) {
+            throw refused("a member id must not be empty");
+        } else if (member.startsWith(ANONYMOUS_PREFIX)) {
+            throw refused("an id that starts with '" + ANONYMOUS_PREFIX + "' is that of an anonymous member:"
+                    + " only a member with an x-member-id can have an operator's weight");
+        }
+        Topology.requireShort("a member id", member);
+        if (weight < UNSET || weight > MAX_WEIGHT) {
+            throw refused("the weight of member '" + member + "' must be from 1 to " + MAX_WEIGHT + ", not " + weight);
+        }
+    }
+
+    static Change change(QueueRecord queue, Map<String, Integer> weights) {
+        return new Change.MemberWeightsSet(
+                queue.vhost(),
+                queue.name(),
+                queue.id(),
+                weights.entrySet().stream()
+                        .map(entry -> new MemberWeight(entry.getKey(), entry.getValue()))
+                        .toList());
+    }
+
+    private static AmqpException refused(String why) {
+        return new AmqpException(ReplyCode.PRECONDITION_FAILED, why);
+    }
+}
