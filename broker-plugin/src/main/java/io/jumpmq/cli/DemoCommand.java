@@ -27,6 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
 
 /**
  * {@code jumpmq demo}: real messages over a real connection, spread by key over queues whose weights change; what was
@@ -49,6 +50,7 @@ import picocli.CommandLine.Option;
         })
 public final class DemoCommand implements Callable<Integer> {
     private static final String CONNECTION_NAME = "jumpmq demo";
+    private static final int DEFAULT_MESSAGES = 150_000;
     private static final int BATCH = 500;
     private static final long TIMEOUT_MILLIS = 60_000;
     private static final long REDRAW_NANOS = 100_000_000;
@@ -65,6 +67,11 @@ public final class DemoCommand implements Callable<Integer> {
         void close();
     }
 
+    /** One demonstration; returns the exit code. */
+    private interface Show {
+        int on(Connection connection, boolean isJumpMq) throws Exception;
+    }
+
     private final Console console;
     private final Supplier<Embedded> embedded;
     private final String defaultUri;
@@ -72,6 +79,7 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--uri",
             paramLabel = "URI",
+            scope = ScopeType.INHERIT,
             description = "The broker's AMQP URI. Default: " + AmqpEndpoint.DEFAULT_URI + ", or an embedded broker.")
     private @Nullable String uri;
 
@@ -79,9 +87,9 @@ public final class DemoCommand implements Callable<Integer> {
             names = "--messages",
             paramLabel = "N",
             description = "Messages to publish in each step. Default: ${DEFAULT-VALUE}.")
-    private int messages = 150_000;
+    private int messages = DEFAULT_MESSAGES;
 
-    @Option(names = "--format", paramLabel = "text|json", description = "Output format. Default: text.")
+    @Option(names = "--format", paramLabel = "text|json", scope = ScopeType.INHERIT, description = "Output format. Default: text.")
     private Format format = Format.text;
 
     /** The command; {@code embedded} starts a broker when there is none. */
@@ -100,9 +108,44 @@ public final class DemoCommand implements Callable<Integer> {
         if (messages < 1000 || messages > 10_000_000) {
             throw new UsageException("--messages must be from 1000 to 10000000, not " + messages);
         }
+        return run(this::showRing);
+    }
+
+    @Command(
+            name = "elastic",
+            description = {
+                "Demonstrates the elastic queue with real messages.",
+                "Consumers join, cancel, crash and return under load. Each step shows the share of keys that moved, and how many keys were processed out of order, beside a plain queue.",
+                "Exits with 1 if the elastic queue reordered a key, or moved another share than predicted."
+            },
+            mixinStandardHelpOptions = true)
+    int elastic(
+            @Option(
+                            names = "--keys",
+                            paramLabel = "N",
+                            defaultValue = "5000",
+                            description = "The number of keys. Default: ${DEFAULT-VALUE}.")
+                    int keys)
+            throws Exception {
+        if (keys < 200 || keys > 1_000_000) {
+            throw new UsageException("--keys must be from 200 to 1000000, not " + keys);
+        } else if (messages != DEFAULT_MESSAGES) {
+            throw new UsageException("'demo elastic' takes --keys instead of --messages");
+        }
+        return run((connection, isJumpMq) -> {
+            ElasticDemo demo = new ElasticDemo(connection, keys, this::say);
+            boolean good = demo.run();
+            return conclude(
+                    good,
+                    "The elastic queue kept every key in order, and moved keys as predicted.",
+                    Map.of("good", good, "keys", keys, "steps", demo.results()));
+        });
+    }
+
+    private int run(Show show) throws Exception {
         AmqpEndpoint external = new AmqpEndpoint(uri == null ? defaultUri : uri);
         try (Connection connection = external.connect(CONNECTION_NAME)) {
-            return show(connection, external.toString());
+            return run(show, connection, external.toString());
         } catch (IOException | TimeoutException | ShutdownSignalException e) {
             if (uri != null || !(e instanceof ConnectException)) {
                 throw external.explain(e);
@@ -111,18 +154,22 @@ public final class DemoCommand implements Callable<Integer> {
         try (Embedded broker = embedded.get()) {
             AmqpEndpoint own = new AmqpEndpoint(broker.uri());
             try (Connection connection = own.connect(CONNECTION_NAME)) {
-                return show(connection, "an embedded broker");
+                return run(show, connection, "an embedded broker");
             } catch (IOException | TimeoutException | ShutdownSignalException e) {
                 throw own.explain(e);
             }
         }
     }
 
-    private int show(Connection connection, String where) throws Exception {
+    private int run(Show show, Connection connection, String where) throws Exception {
         boolean ours =
                 "JumpMQ".equals(String.valueOf(connection.getServerProperties().get("product")));
         say("JumpMQ demo on " + where + (ours ? "" : ", which is not JumpMQ: the prediction is what JumpMQ would do")
                 + "\n");
+        return show.on(connection, ours);
+    }
+
+    private int showRing(Connection connection, boolean ours) throws Exception {
         Channel channel = connection.createChannel();
         String exchange = "jumpmq-demo-" + UUID.randomUUID();
         channel.exchangeDeclare(exchange, "x-consistent-hash", false, true, Map.of());
@@ -136,12 +183,25 @@ public final class DemoCommand implements Callable<Integer> {
         good &= stage.step("queue-2 leaves", steps, "queue-2", 0);
         good &= stage.step("queue-1's weight goes from 1 to 4", steps, "queue-1", 4);
         channel.exchangeDelete(exchange);
+        return conclude(
+                good,
+                "The keys follow the weights and moved as predicted.",
+                Map.of("good", good, "messages", messages, "steps", steps));
+    }
+
+    private int conclude(boolean good, String success, Map<String, Object> json) {
         if (format == Format.json) {
-            console.print(Json.pretty(Map.of("good", good, "messages", messages, "steps", steps)));
+            console.print(Json.pretty(json));
         } else {
-            say(good ? "\nThe keys follow the weights and moved as predicted.\n" : "\nNot as predicted: see above.\n");
+            say("\n" + (good ? success : "Not as predicted: see above.") + "\n");
         }
         return good ? JumpMqCommand.OK : JumpMqCommand.NO;
+    }
+
+    /** Whether the share of keys that moved is within chance of the predicted one. */
+    static boolean isAsPredicted(double observed, double predicted, int keys) {
+        double variance = Math.max(predicted * (1 - predicted), 1.0 / keys) / keys;
+        return Math.abs(observed - predicted) <= DEVIATIONS * Math.sqrt(variance);
     }
 
     private void say(String text) {
@@ -185,8 +245,7 @@ public final class DemoCommand implements Callable<Integer> {
             int[] after = snapshot();
             boolean moves = before.length > 0;
             double observed = moves ? moved(before, after) : 0;
-            double tolerance = DEVIATIONS * Math.sqrt(Math.max(predicted * (1 - predicted), 1.0 / messages) / messages);
-            boolean asPredicted = !moves || Math.abs(observed - predicted) <= tolerance;
+            boolean asPredicted = !moves || isAsPredicted(observed, predicted, messages);
             Uniformity verdict = uniformity(after);
             if (format == Format.text) {
                 say(String.format(

@@ -149,6 +149,19 @@ class LoadCommandsTest {
     }
 
     @Test
+    void theElasticDemoSeesOrderWhereAPlainQueueHasNone() throws Exception {
+        Result result = run("demo", "elastic", "--uri", broker.uri(), "--keys", "500", "--format", "json");
+        assertThat(result.code()).as(result.out() + result.err()).isZero();
+        JsonNode steps = new ObjectMapper().readTree(result.out()).get("steps");
+        assertThat(steps.findValuesAsText("consumers")).containsExactly("13", "12", "11", "12");
+        assertThat(steps).allSatisfy(step -> {
+            assertThat(step.get("observed_moved").asDouble()).isBetween(0.03, 0.15);
+            assertThat(step.get("keys_out_of_order").asInt()).isZero();
+            assertThat(step.get("plain_queue_keys_out_of_order").asInt()).isPositive();
+        });
+    }
+
+    @Test
     void theDemoDrawsBarsForPeople() {
         Result result = run("demo", "--uri", broker.uri(), "--messages", "3000");
         assertThat(result.out())
