@@ -64,6 +64,14 @@ public record Console(InputStream in, OutputStream out, PrintWriter err, boolean
         }
     }
 
+    /** Replaces the line of progress on a terminal; an empty text removes it. */
+    void showProgress(String text) {
+        if (progress) {
+            err.print("\r\u001b[K" + text);
+            err.flush();
+        }
+    }
+
     /** Says in one line what is wrong, after all that was printed before. */
     public void complain(String problem) {
         flush();

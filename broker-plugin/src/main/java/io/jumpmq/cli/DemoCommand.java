@@ -89,7 +89,11 @@ public final class DemoCommand implements Callable<Integer> {
             description = "Messages to publish in each step. Default: ${DEFAULT-VALUE}.")
     private int messages = DEFAULT_MESSAGES;
 
-    @Option(names = "--format", paramLabel = "text|json", scope = ScopeType.INHERIT, description = "Output format. Default: text.")
+    @Option(
+            names = "--format",
+            paramLabel = "text|json",
+            scope = ScopeType.INHERIT,
+            description = "Output format. Default: text.")
     private Format format = Format.text;
 
     /** The command; {@code embedded} starts a broker when there is none. */

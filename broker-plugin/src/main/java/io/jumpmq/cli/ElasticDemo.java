@@ -85,7 +85,8 @@ final class ElasticDemo {
                 keys,
                 KeyedWorkload.REQUEUE_ONE_IN));
         say.accept(String.format(ROW, "", "", "", "", "out of order:", "").stripTrailing() + "\n");
-        say.accept(String.format(ROW, "change", "consumers", "keys moved", "predicted", "elastic queue", "plain queue"));
+        say.accept(
+                String.format(ROW, "change", "consumers", "keys moved", "predicted", "elastic queue", "plain queue"));
         for (int consumer = 1; consumer <= CONSUMERS; consumer++) {
             Step start = new Step(consumer, Event.JOINS);
             start.applyTo(elastic);
@@ -119,15 +120,25 @@ final class ElasticDemo {
             workload.awaitProcessed();
         }
         int[] after = elastic.consumerByKey();
-        double moved = IntStream.range(0, keys).filter(key -> before[key] != after[key]).count() / (double) keys;
+        double moved = IntStream.range(0, keys)
+                        .filter(key -> before[key] != after[key])
+                        .count()
+                / (double) keys;
         int outOfOrder = elastic.takeKeysOutOfOrder();
         report(step, IntStream.of(after).distinct().count(), moved, predicted, outOfOrder, plain.takeKeysOutOfOrder());
         return outOfOrder == 0 && DemoCommand.isAsPredicted(moved, predicted, keys);
     }
 
-    private void report(Step step, long consumers, double moved, double predicted, int outOfOrder, int plainOutOfOrder) {
+    private void report(
+            Step step, long consumers, double moved, double predicted, int outOfOrder, int plainOutOfOrder) {
         say.accept(String.format(
-                ROW, step.title(), consumers, percent(moved), percent(predicted), keys(outOfOrder), keys(plainOutOfOrder)));
+                ROW,
+                step.title(),
+                consumers,
+                percent(moved),
+                percent(predicted),
+                keys(outOfOrder),
+                keys(plainOutOfOrder)));
         Map<String, Object> result = new LinkedHashMap<>();
         result.put("step", step.title());
         result.put("consumers", consumers);

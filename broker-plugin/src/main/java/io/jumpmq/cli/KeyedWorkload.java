@@ -94,7 +94,8 @@ final class KeyedWorkload {
                     .build();
             acquire(burst);
             for (int i = 0; i < burst; i++) {
-                ByteBuffer body = ByteBuffer.allocate(2 * Integer.BYTES).putInt(key).putInt(published++);
+                ByteBuffer body =
+                        ByteBuffer.allocate(2 * Integer.BYTES).putInt(key).putInt(published++);
                 publishing.basicPublish("", queue, properties, body.array());
             }
         }

@@ -60,6 +60,16 @@ final class LiveRing {
         return get(path("history"));
     }
 
+    /** For each queue that lost keys in a change, a position above all its messages from before that change. */
+    JsonNode marks(long epoch) {
+        return client.get(ManagementClient.path("rings", vhost, exchange, "history", Long.toString(epoch), "marks"));
+    }
+
+    /** Whether the queues have finished their messages below these {@link #marks}. */
+    JsonNode drained(JsonNode marks) {
+        return client.post(path("drained"), marks);
+    }
+
     /** All that the broker tells of it. */
     JsonNode whole() {
         return get(ManagementClient.path("rings", vhost, exchange));

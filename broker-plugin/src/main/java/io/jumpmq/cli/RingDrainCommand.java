@@ -68,16 +68,16 @@ final class RingDrainCommand implements Callable<Integer> {
         long left = ring.messages(name);
         while (left > 0 || !gone(ring, name)) {
             if (timeout != null && System.nanoTime() - deadline > 0) {
-                progress("");
+                console.showProgress("");
                 console.complain(
                         name + " still has " + left + " messages; it is off the ring and receives no new ones");
                 return JumpMqCommand.NO;
             }
-            progress(String.format(Locale.ROOT, "%,d messages left", left));
+            console.showProgress(String.format(Locale.ROOT, "%,d messages left", left));
             Thread.sleep(POLL_MILLIS);
             left = ring.messages(name);
         }
-        progress("");
+        console.showProgress("");
         console.print(name + " is empty" + (delete ? " and was deleted" : "") + "\n");
         return JumpMqCommand.OK;
     }
@@ -95,13 +95,6 @@ final class RingDrainCommand implements Callable<Integer> {
                 return false;
             }
             throw e;
-        }
-    }
-
-    private void progress(String text) {
-        if (console.progress()) {
-            console.err().print("\r\u001b[K" + text);
-            console.err().flush();
         }
     }
 }

@@ -50,6 +50,9 @@ final class RingSetCommand implements Callable<Integer> {
     private final RouterWait routers = new RouterWait();
 
     @Mixin
+    private final DrainWait drain = new DrainWait();
+
+    @Mixin
     private final BrokerOptions broker = new BrokerOptions();
 
     @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
@@ -69,6 +72,7 @@ final class RingSetCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         routers.check(file == null);
+        drain.check(file == null);
         WantedWeights wanted = WantedWeights.of(file, arguments, List.of());
         if (file != null) {
             RingPlan<String> plan = RingArguments.plan(current(file), wanted.weights());
@@ -90,8 +94,9 @@ final class RingSetCommand implements Callable<Integer> {
         RingPlan<String> plan = RingArguments.plan(before, wanted.weights());
         console.print(RingReport.plan(wanted.exchange(), plan, format));
         ring.health(plan.change()).warnOf(plan.change(), console);
+        drain.check(ring, plan.change());
         if (dryRun || plan.commands().isEmpty()) {
-            return dryRun ? JumpMqCommand.OK : routers.await(ring, console, format);
+            return dryRun ? JumpMqCommand.OK : await(ring, wanted, before.epoch());
         }
         if (!consent.given(console, plan.change().movement().total())) {
             return JumpMqCommand.NO;
@@ -100,7 +105,14 @@ final class RingSetCommand implements Callable<Integer> {
         if (format == Format.text) {
             console.print("Done: epoch " + ring.state().epoch() + ".\n" + RingReport.nodes(done));
         }
-        return routers.await(ring, console, format);
+        return await(ring, wanted, done.path("after").path("epoch").asLong());
+    }
+
+    private int await(LiveRing ring, WantedWeights wanted, long epoch) {
+        int code = routers.await(ring, console, format);
+        return code == JumpMqCommand.OK
+                ? drain.await(ring, RingArguments.weights(wanted.weights()).keySet(), epoch, console, format)
+                : code;
     }
 
     private RingState<String> current(Path path) {

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 
 /**
@@ -25,6 +26,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
 
     /** A position above all that this leader has given or recovered, also after it has resigned. */
     long nextPosition();
+
+    /** Answers with what is left in the queue, once the removal of all other messages is safe. From any loop. */
+    void remainder(Loop from, Receiver<QueueReply<Remainder>> answer);
 
     /** Runs an action once the loops of all connected nodes have {@linkplain #resume resumed}, or after 1 s; not after {@link #resign}. */
     void whenResumed(Runnable action);

@@ -137,6 +137,16 @@ public interface QueuePort {
         return null;
     }
 
+    /** Answers with a position above all messages that this loop has published. A failover cannot move one of them beyond it. */
+    default void mark(Loop from, Receiver<QueueReply<Long>> answer) {
+        stat(
+                from,
+                reply -> answer.receive(
+                        reply instanceof QueueReply.Answered<QueueStat> stat
+                                ? new QueueReply.Answered<>(stat.value().next())
+                                : new QueueReply.Unreachable<>()));
+    }
+
     /** How it stands. Any thread; the numbers are a moment old, and need not be of the same moment. */
     QueueFigures figures();
 

@@ -22,6 +22,7 @@ import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.broker.queue.QueueStat;
+import io.jumpmq.broker.queue.Remainder;
 import io.jumpmq.broker.queue.Resumed;
 import io.jumpmq.broker.queue.Resumption;
 import io.jumpmq.broker.queue.Settlement;
@@ -403,6 +404,15 @@ final class LocalQueue implements QueueLeader {
     @Override
     public @Nullable ElasticFigures elasticFigures() {
         return core.statistics().elasticFigures();
+    }
+
+    @Override
+    public void remainder(Loop from, Receiver<QueueReply<Remainder>> answer) {
+        ask(from, answer, () -> {
+            Remainder left = new Remainder(
+                    core.oldestPosition(), core.nextPosition(), (long) core.ready() + core.unacknowledged());
+            answerWhenSafe(from, answer, () -> left);
+        });
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.Publication;
@@ -14,6 +15,7 @@ import io.jumpmq.metrics.DropReason;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,9 +94,18 @@ public class Publisher {
         return queues;
     }
 
-    /** Whether a route may be used later, as by a transaction. A router has to route again, since its catalog may have been behind. */
-    public boolean mayKeepRoutes() {
-        return true;
+    /**
+     * Whether a transaction may use the route that it found at an earlier {@link Catalog#routingVersion}. Not if a ring may have
+     * moved the message's key since: the old queue may count as drained. A router always routes again, since its catalog may have
+     * been behind.
+     */
+    public boolean mayKeepRoute(ExchangeRecord exchange, Message message, long routingVersion) {
+        if (routingVersion == catalog.routingVersion() || routeOrDrop(exchange, message).length == 0) {
+            return true;
+        }
+        return IntStream.range(0, routing.visited().size())
+                .noneMatch(i -> routing.visited().get(i) instanceof ExchangeRecord passed
+                        && passed.type().equals(ConsistentHashExchange.NAME));
     }
 
     /** Counts a message that goes to so many queues, at least one. */

@@ -331,6 +331,16 @@ public final class FailoverQueue implements QueuePort {
         return route.port().elasticFigures();
     }
 
+    /** A publish that is not yet safe would be resent to the next leader, which gives it a higher position. */
+    @Override
+    public void mark(Loop from, Receiver<QueueReply<Long>> answer) {
+        if (route.replicas() == null) {
+            QueuePort.super.mark(from, answer);
+        } else {
+            on(from).requests.sendUntilAnswered((leader, reply) -> leader.checkpoint(from, reply), answer);
+        }
+    }
+
     @Override
     public void statNow(Loop from, Receiver<QueueReply<QueueStat>> answer) {
         route.port().stat(from, answer);

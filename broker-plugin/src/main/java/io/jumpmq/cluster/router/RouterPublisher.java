@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.router;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
@@ -28,7 +29,7 @@ final class RouterPublisher extends Publisher {
     }
 
     @Override
-    public boolean mayKeepRoutes() {
+    public boolean mayKeepRoute(ExchangeRecord exchange, Message message, long routingVersion) {
         return false;
     }
 

@@ -41,6 +41,7 @@ public final class ApiRoutes {
         new GlobalParameterResources(node).addTo(routes);
         new FeatureFlagResources().addTo(routes);
         new RingResources(node, gathering, queues).addTo(routes);
+        new RingDrainResources(node, gathering).addTo(routes);
         new ControlResources(control, node).addTo(routes);
         new NodeResources(node, gathering, control).addTo(routes);
         new ClusterResources(node, control, queues).addTo(routes);

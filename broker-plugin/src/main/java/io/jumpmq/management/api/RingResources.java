@@ -90,7 +90,7 @@ final class RingResources {
                         call -> Answer.of(RingDocuments.file(router(call).state())));
     }
 
-    private static ConsistentHashRouter router(Call call) {
+    static ConsistentHashRouter router(Call call) {
         return router(call, call.visibleVhost());
     }
 
@@ -247,10 +247,15 @@ final class RingResources {
 
     /** What the ring was before the change that led to the path's epoch. */
     private static Command.RingArray before(Call call, ConsistentHashRouter router) {
+        return RingDocuments.array(changeAt(call, router).before());
+    }
+
+    /** The change that led to the path's epoch. */
+    static RingChange<RingMember> changeAt(Call call, ConsistentHashRouter router) {
         return router.history().stream()
                 .filter(entry -> Long.toString(entry.change().after().epoch()).equals(call.at("epoch")))
                 .findFirst()
-                .map(entry -> RingDocuments.array(entry.change().before()))
+                .map(RingHistory.Entry::change)
                 .orElseThrow(() -> new HttpError(
                         404,
                         "not_found",

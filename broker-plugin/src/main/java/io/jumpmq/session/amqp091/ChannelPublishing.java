@@ -150,7 +150,7 @@ final class ChannelPublishing {
             connection.firehose(channel.number()).published(message, Publisher.names(queues));
         }
         if (mode instanceof TransactionMode transaction) {
-            transaction.publish(to.exchange, message, mandatory, Publisher.names(queues));
+            transaction.publish(to.exchange, message, mandatory, Publisher.names(queues), to.version);
         } else if (queues.length == 0 && ReplyAddresses.isReply(to.exchange, message)) {
             long number = mode instanceof ConfirmMode confirms ? confirms.open() : 0;
             reply(to.exchange, message, mandatory, () -> {
@@ -219,9 +219,11 @@ final class ChannelPublishing {
             Message message,
             boolean mandatory,
             List<String> names,
+            long routingVersion,
             TransactionMode.Commit commit) {
         // The default exchange knows queues by their names, too: those that came since as well.
-        QueuePort[] queues = exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE) || !publisher.mayKeepRoutes()
+        QueuePort[] queues = exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
+                        || !publisher.mayKeepRoute(exchange, message, routingVersion)
                 ? publisher.route(exchange, message)
                 : named(names, message);
         commit.sent();

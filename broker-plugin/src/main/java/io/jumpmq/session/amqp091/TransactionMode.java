@@ -31,7 +31,8 @@ final class TransactionMode implements ChannelMode {
      *
      * @param queues where it went at that moment
      */
-    private record Publish(ExchangeRecord exchange, Message message, boolean mandatory, List<String> queues) {}
+    private record Publish(
+            ExchangeRecord exchange, Message message, boolean mandatory, List<String> queues, long routingVersion) {}
 
     private record Settle(long tag, Unacked unacked, Settlement how) {}
 
@@ -44,10 +45,11 @@ final class TransactionMode implements ChannelMode {
     }
 
     /** As in RabbitMQ, the queues are those of this moment, of which those that have such a name at the commit get it. */
-    void publish(ExchangeRecord exchange, Message message, boolean mandatory, List<String> queues) {
+    void publish(
+            ExchangeRecord exchange, Message message, boolean mandatory, List<String> queues, long routingVersion) {
         connection.memory().hold(message.footprint());
         uncommittedBytes += message.footprint();
-        publications.add(new Publish(exchange, message, mandatory, queues));
+        publications.add(new Publish(exchange, message, mandatory, queues, routingVersion));
     }
 
     void settle(long tag, Unacked unacked, Settlement how) {
@@ -65,7 +67,8 @@ final class TransactionMode implements ChannelMode {
         forgetPublications();
         settlements = new ArrayList<>();
         connection.suspend();
-        published.forEach(one -> publishing.commit(one.exchange, one.message, one.mandatory, one.queues, commit));
+        published.forEach(one ->
+                publishing.commit(one.exchange, one.message, one.mandatory, one.queues, one.routingVersion, commit));
         commit.answered();
     }
 

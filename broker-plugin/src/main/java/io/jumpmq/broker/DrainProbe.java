@@ -1,0 +1,55 @@
+package io.jumpmq.broker;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.QueueLeader;
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.QueueUnreachableException;
+import io.jumpmq.broker.queue.Remainder;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+
+/**
+ * Finds out when a queue has finished all messages that were routed to it before a ring changed. Any thread. A future
+ * fails with {@link QueueUnreachableException} if the queue does not answer.
+ */
+public final class DrainProbe {
+    private final Broker broker;
+
+    public DrainProbe(Broker broker) {
+        this.broker = broker;
+    }
+
+    /** A position above all messages that this node has routed to the queue: each loop sends a {@link QueuePort#mark}. */
+    public CompletableFuture<Long> mark(QueueRecord queue) {
+        CompletableFuture<Long> highest = CompletableFuture.completedFuture(0L);
+        for (Loop loop : broker.loops()) {
+            highest = highest.thenCombine(ask(loop, queue, queue.port()::mark), Math::max);
+        }
+        return highest;
+    }
+
+    /** What is left in a queue that this node leads. */
+    public CompletableFuture<Remainder> remainder(QueueRecord queue) {
+        QueueLeader leader = broker.queues().localQueue(queue.site().id());
+        return leader == null
+                ? CompletableFuture.failedFuture(new QueueUnreachableException(queue))
+                : ask(broker.queues().loopOf(queue), queue, leader::remainder);
+    }
+
+    private static <R> CompletableFuture<R> ask(
+            Loop loop, QueueRecord queue, BiConsumer<Loop, Receiver<QueueReply<R>>> request) {
+        CompletableFuture<R> result = new CompletableFuture<>();
+        Receiver<QueueReply<R>> answer = reply -> {
+            if (reply instanceof QueueReply.Answered<R> answered) {
+                result.complete(answered.value());
+            } else {
+                result.completeExceptionally(new QueueUnreachableException(queue));
+            }
+        };
+        loop.submit(from -> request.accept(from, answer), loop);
+        return result;
+    }
+}

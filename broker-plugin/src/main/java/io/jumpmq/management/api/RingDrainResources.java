@@ -1,0 +1,220 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.DrainProbe;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.broker.queue.Remainder;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.ring.Movement;
+import io.jumpmq.ring.RingChange;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports when the queues that lost keys in a ring change have finished their older messages. The client keeps the
+ * state: it fetches a <i>mark</i> for each queue, a position above all those messages, and then polls with the marks.
+ *
+ * <p>Every node must contribute to a mark, because each may have publishes in flight. Routers need not: once a queue's
+ * node has the change, it refuses what a router has routed by an older ring.
+ *
+ * <p>A queue answers both requests only when its state is safe. So a failover can neither put an older message behind
+ * the mark, nor bring back one that was reported as finished.
+ */
+final class RingDrainResources {
+    /** Shorter than the time for which nodes wait for each other, so that an error can name the queue. */
+    private static final long QUEUE_TIMEOUT_MILLIS = 3_000;
+
+    private static final String QUEUES = "queues";
+    private static final String NAME = "name";
+    private static final String POSITION = "position";
+
+    private final Node node;
+    private final DrainProbe probe;
+    private final Function<Call, List<ScatterGather.Part>> marks;
+    private final Function<Call, List<ScatterGather.Part>> remainders;
+
+    RingDrainResources(Node node, ScatterGather gathering) {
+        this.node = node;
+        this.probe = new DrainProbe(node.broker());
+        this.marks = gathering.each("/rings/{vhost}/{exchange}/history/{epoch}/marks", this::ownMarks);
+        this.remainders = gathering.each("/rings/{vhost}/{exchange}/drained", this::ownRemainders);
+    }
+
+    void addTo(Routes routes) {
+        routes.get("/rings/{vhost}/{exchange}/history/{epoch}/marks", this::marks)
+                .ask("/rings/{vhost}/{exchange}/drained", Call::visibleVhost, this::drained);
+    }
+
+    // Marks.
+
+    private Answer marks(Call call) {
+        RingChange<RingMember> change = RingResources.changeAt(call, RingResources.router(call));
+        Set<String> queues = losers(change);
+        List<String> unused = call.awaitAll(); // A node that is still behind says so in its part.
+        byte[] request = Json.write(Map.of(
+                "epoch",
+                change.after().epoch(),
+                QUEUES,
+                queues.stream().map(name -> Map.of(NAME, name)).toList()));
+        Map<String, Long> highest = new TreeMap<>();
+        for (ScatterGather.Part part : marks.apply(call.with(request))) {
+            String from = "node '" + part.from().member().name() + "'";
+            if (part.document() == null) {
+                throw unreachable(from + " is not responding, or has not applied the change");
+            }
+            Map<String, @Nullable Object> positions = Listing.map(part.document());
+            for (String queue : queues) {
+                if (!(positions.get(queue) instanceof Number position)) {
+                    throw unreachable(from + " cannot reach queue '" + queue + "'");
+                }
+                highest.merge(queue, position.longValue(), Math::max);
+            }
+        }
+        List<Map<String, Object>> all = new ArrayList<>();
+        highest.forEach((queue, position) -> all.add(Map.of(NAME, queue, POSITION, position)));
+        return Answer.of(Map.of(QUEUES, all));
+    }
+
+    private static Set<String> losers(RingChange<RingMember> change) {
+        Set<String> queues = new TreeSet<>();
+        for (Movement.Flow<RingMember> flow : change.movement().flows()) {
+            RingMember from = flow.from();
+            if (from != null && from.destination() instanceof QueueRecord queue) {
+                queues.add(queue.name());
+            } else if (from != null) {
+                throw HttpError.badRequest("exchange '" + Documents.name(from.destination())
+                        + "' lost keys in this change; only queues can be waited for");
+            }
+        }
+        return queues;
+    }
+
+    /** This node's mark by queue. It leaves out a queue that does not answer. */
+    private Answer ownMarks(Call call) {
+        Fields request = call.json();
+        long epoch = Call.await(node.broker()
+                .commands()
+                .look(unused -> RingResources.router(call).state().epoch()));
+        if (epoch < request.number("epoch", 0)) {
+            throw unreachable("node '" + node.name() + "' has not applied the change");
+        }
+        VirtualHost vhost = call.visibleVhost();
+        Map<String, CompletableFuture<Long>> asked = new LinkedHashMap<>();
+        for (Fields wanted : request.objects(QUEUES)) {
+            String name = wanted.requiredText(NAME);
+            QueueRecord queue = vhost.queue(name);
+            asked.put(name, queue == null ? CompletableFuture.completedFuture(0L) : probe.mark(queue));
+        }
+        return Answer.of(answered(asked));
+    }
+
+    // Progress.
+
+    private Answer drained(Call call) {
+        RingResources.router(call);
+        Map<String, Long> positions = positions(call.json());
+        List<ScatterGather.Part> parts = remainders.apply(call);
+        List<Map<String, @Nullable Object>> queues = new ArrayList<>();
+        boolean drained = true;
+        for (Map.Entry<String, Long> mark : positions.entrySet()) {
+            Remainder remainder = newest(parts, mark.getKey());
+            String state =
+                    call.visibleVhost().queue(mark.getKey()) == null ? "deleted" : state(remainder, mark.getValue());
+            drained &= state.equals("drained") || state.equals("deleted");
+            Map<String, @Nullable Object> queue = new LinkedHashMap<>();
+            queue.put(NAME, mark.getKey());
+            queue.put("state", state);
+            queue.put("messages", remainder == null ? null : remainder.before(mark.getValue()));
+            queues.add(queue);
+        }
+        return Answer.of(Map.of("drained", drained, QUEUES, queues));
+    }
+
+    /** A leader that is behind the mark has restarted, or has been replaced and does not know it: it proves nothing. */
+    private static String state(@Nullable Remainder remainder, long mark) {
+        if (remainder == null) {
+            return "unreachable";
+        } else if (remainder.next() < mark) {
+            return "mark_outdated";
+        }
+        return remainder.before(mark) == 0 ? "drained" : "draining";
+    }
+
+    private static Map<String, Long> positions(Fields request) {
+        request.require(QUEUES);
+        Map<String, Long> positions = new LinkedHashMap<>();
+        for (Fields mark : request.objects(QUEUES)) {
+            mark.require(POSITION);
+            positions.merge(mark.requiredText(NAME), mark.number(POSITION, 0), Math::max);
+        }
+        return positions;
+    }
+
+    /** During a failover, two nodes may answer for one queue. */
+    private static @Nullable Remainder newest(List<ScatterGather.Part> parts, String queue) {
+        return parts.stream()
+                .map(part -> Listing.map(part.document()).get(queue))
+                .filter(Objects::nonNull)
+                .map(Listing::map)
+                .map(one -> new Remainder(number(one, "oldest"), number(one, "next"), number(one, "messages")))
+                .max(Comparator.comparingLong(Remainder::next))
+                .orElse(null);
+    }
+
+    private static long number(Map<String, @Nullable Object> document, String field) {
+        return ((Number) Objects.requireNonNull(document.get(field))).longValue();
+    }
+
+    /** The remainders of the queues that this node leads, by queue. */
+    private Answer ownRemainders(Call call) {
+        VirtualHost vhost = call.visibleVhost();
+        Map<String, CompletableFuture<Map<String, Long>>> asked = new LinkedHashMap<>();
+        for (String name : positions(call.json()).keySet()) {
+            QueueRecord queue = vhost.queue(name);
+            if (queue != null) {
+                asked.put(
+                        name,
+                        probe.remainder(queue)
+                                .thenApply(left -> Map.of(
+                                        "oldest", left.oldest(), "next", left.next(), "messages", left.messages())));
+            }
+        }
+        return Answer.of(answered(asked));
+    }
+
+    /** The results that arrive in time, by queue. */
+    private static <R> Map<String, R> answered(Map<String, CompletableFuture<R>> asked) {
+        Call.await(CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
+                .handle((unused, failure) -> true)
+                .completeOnTimeout(false, QUEUE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS));
+        Map<String, R> results = new LinkedHashMap<>();
+        asked.forEach((queue, result) -> {
+            if (result.isDone() && !result.isCompletedExceptionally()) {
+                results.put(queue, result.join());
+            }
+        });
+        return results;
+    }
+
+    private static HttpError unreachable(String reason) {
+        return new HttpError(503, "unreachable", reason);
+    }
+}
