@@ -50,6 +50,9 @@ final class IndexBlock {
     private int slots;
     private int live;
 
+    /** No position from this one on has a slot. Relative to the base. */
+    private int end;
+
     /** When its index will pack it, by that index's count of changes; 0: not planned. */
     long packAt;
 
@@ -99,8 +102,8 @@ final class IndexBlock {
     }
 
     private int slotsBefore(int at) {
-        if (slots == POSITIONS) {
-            return at;
+        if (slots == end) { // There is no gap.
+            return Math.min(at, end);
         }
         int word = at / Long.SIZE;
         int count = Long.bitCount(hasSlot[word] & ((1L << at) - 1));
@@ -121,6 +124,7 @@ final class IndexBlock {
             move(slot, slot + 1, slots - slot);
             hasSlot[at / Long.SIZE] |= 1L << at;
             slots++;
+            end = Math.max(end, at + 1);
         }
         live++;
         sizes[slot] = DeliveryState.UNMARKED;
