@@ -17,6 +17,7 @@ import io.jumpmq.metrics.DropReason;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -40,6 +41,9 @@ final class Home {
 
     /** Consumers here, by their numbers, with their tags. */
     private final Map<Long, String> consumers = new ConcurrentHashMap<>();
+
+    /** Those of them that stand by at an elastic queue. */
+    private final Set<Long> standby = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong lastConsumer = new AtomicLong();
 
@@ -166,6 +170,19 @@ final class Home {
 
     void forget(long consumer) {
         consumers.remove(consumer);
+        standby.remove(consumer);
+    }
+
+    void setStandby(long consumer, boolean standsBy) {
+        if (standsBy) {
+            standby.add(consumer);
+        } else {
+            standby.remove(consumer);
+        }
+    }
+
+    boolean standsBy(long consumer) {
+        return standby.contains(consumer);
     }
 
     @Nullable String tag(long consumer) {

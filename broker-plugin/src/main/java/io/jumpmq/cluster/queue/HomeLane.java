@@ -409,6 +409,7 @@ final class HomeLane implements LaneHandler {
             case WANTS_CREDIT -> subscriber.wantsCredit();
             case CREDIT_RETURNED -> subscriber.creditReturned(in.readInt());
             case CREDIT_REQUIRED -> subscriber.creditRequired(in.readBoolean());
+            case STANDBY -> home.setStandby(number, in.readBoolean());
             case CANCELLED -> {
                 forget(number);
                 subscriber.cancelled(Numbers.CANCELLATIONS.read(in));

@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.ConsumeOutcome;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.broker.queue.Subscriber;
+import io.jumpmq.broker.queue.Subscription;
 
 /** A consumer of a queue that runs here whose client is connected to another node. */
 final class HostedConsumer implements Subscriber {
@@ -12,18 +13,23 @@ final class HostedConsumer implements Subscriber {
     private final LeaderPort queue;
     private final long number;
     private final boolean noAck;
+    private final boolean isMember;
     private long queuesNumber;
+
+    /** What the other node was told last. */
+    private boolean standsBy;
 
     /** Whether nothing more may be delivered to it. */
     private boolean hasLeft;
 
     /** @param number what the other node knows it by */
-    HostedConsumer(HostedDeliveries deliveries, Outbox outbox, LeaderPort queue, long number, boolean noAck) {
+    HostedConsumer(HostedDeliveries deliveries, Outbox outbox, LeaderPort queue, long number, Subscription terms) {
         this.deliveries = deliveries;
         this.outbox = outbox;
         this.queue = queue;
         this.number = number;
-        this.noAck = noAck;
+        this.noAck = terms.noAck();
+        this.isMember = terms.member().token() != 0;
     }
 
     /** Its queue has given it a number. */
@@ -42,6 +48,20 @@ final class HostedConsumer implements Subscriber {
     /** What its queue knows it by. */
     long queuesNumber() {
         return queuesNumber;
+    }
+
+    /** Whether it consumes from an elastic queue. */
+    boolean isMember() {
+        return isMember;
+    }
+
+    /** Tells the other node if it has begun or ceased to stand by. */
+    void reportStandby() {
+        if (standsBy == queue.serves(queuesNumber)) {
+            standsBy = !standsBy;
+            outbox.begin(Report.STANDBY, number).writeBoolean(standsBy);
+            outbox.end();
+        }
     }
 
     void leave() {

@@ -52,6 +52,7 @@ final class HostedDeliveries {
     private final Set<LeaderPort> late = new HashSet<>();
 
     private boolean isOver;
+    private boolean isStandbyCheckScheduled;
 
     HostedDeliveries(Loop loop, Outbox outbox, DropCounters drops, List<MessageFormat> formats) {
         this.stub = () -> formats.get(0).message("", new byte[0], MessageProperties.NONE, new byte[0]);
@@ -65,9 +66,34 @@ final class HostedDeliveries {
     void subscribe(LeaderPort queue, ByteBuf in) {
         long number = in.readLong();
         Subscription terms = ResumptionCodec.readTerms(in);
-        HostedConsumer consumer = new HostedConsumer(this, outbox, queue, number, terms.noAck());
+        HostedConsumer consumer = new HostedConsumer(this, outbox, queue, number, terms);
         consumer.register(queue.subscribe(loop, terms, consumer));
-        consumers.put(number, consumer);
+        host(consumer);
+    }
+
+    private void host(HostedConsumer consumer) {
+        consumers.put(consumer.number(), consumer);
+        if (consumer.isMember()) {
+            watchStandbys();
+        }
+    }
+
+    private void watchStandbys() {
+        if (!isStandbyCheckScheduled) {
+            isStandbyCheckScheduled = true;
+            loop.schedule(this::reportStandbys, WatchedFigures.INTERVAL_MILLIS);
+        }
+    }
+
+    /** For operators, so a moment late is soon enough. */
+    private void reportStandbys() {
+        isStandbyCheckScheduled = false;
+        for (HostedConsumer consumer : consumers.values()) {
+            if (consumer.isMember()) {
+                consumer.reportStandby();
+                watchStandbys();
+            }
+        }
     }
 
     /** @param suspended what the origin left at this leader when its last lane broke */
@@ -76,8 +102,7 @@ final class HostedDeliveries {
         List<HostedConsumer> hosted = new ArrayList<>();
         List<Resumption.Consumer> resumed = new ArrayList<>();
         for (ResumptionCodec.ReceivedConsumer one : received.consumers()) {
-            HostedConsumer consumer = new HostedConsumer(
-                    this, outbox, leader, one.number(), one.terms().noAck());
+            HostedConsumer consumer = new HostedConsumer(this, outbox, leader, one.number(), one.terms());
             long replaces = suspended.consumers.getOrDefault(one.replaces(), 0L);
             hosted.add(consumer);
             resumed.add(new Resumption.Consumer(
@@ -103,7 +128,7 @@ final class HostedDeliveries {
             HostedConsumer consumer = hosted.get(i);
             consumer.register(answer.consumers().get(i));
             if (consumer.queuesNumber() != Resumed.REFUSED) {
-                consumers.put(consumer.number(), consumer);
+                host(consumer);
             }
         }
         Message message = stub.get();

@@ -73,7 +73,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Report.CREDIT_REQUIRED,
             Report.ANSWER,
             Report.FIGURES,
-            Report.THROTTLE));
+            Report.THROTTLE,
+            Report.STANDBY));
 
     static final Numbers<Settlement> SETTLEMENTS = new Numbers<>(
             List.of(Settlement.ACK, Settlement.REJECT, Settlement.REQUEUE, Settlement.RELEASE, Settlement.DEFER));

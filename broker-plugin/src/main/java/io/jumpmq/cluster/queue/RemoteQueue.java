@@ -224,11 +224,11 @@ final class RemoteQueue implements LeaderPort {
         }
     }
 
-    /** By its tag: the home tells no more of the active consumer. */
+    /** A single active consumer is known only by its tag. */
     @Override
     public boolean serves(long consumer) {
         String active = figures.activeTag();
-        return active == null || active.equals(home.tag(consumer));
+        return active == null ? !home.standsBy(consumer) : active.equals(home.tag(consumer));
     }
 
     @Override

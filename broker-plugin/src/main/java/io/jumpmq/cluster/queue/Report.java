@@ -20,5 +20,7 @@ enum Report {
     CANCELLED,
     /** A question is answered. */
     ANSWER,
-    FIGURES
+    FIGURES,
+    /** Whether a consumer of an elastic queue stands by. Since version 3. */
+    STANDBY
 }
