@@ -51,6 +51,31 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of all keys of exchange {{ $labels.exchange }} have just moved"
           description: "'jumpmq ring history {{ $labels.exchange }}' shows the change."
+  - name: jumpmq-elastic-queues
+    rules:
+      - alert: JumpMqHandOverWaits
+        expr: max by (job, vhost, queue) (jumpmq_elastic_longest_wait_seconds) > 120
+        labels:
+          severity: warning
+        annotations:
+          summary: "A hand-over in queue {{ $labels.queue }} in {{ $labels.vhost }} has waited {{ $value | humanizeDuration }}"
+          description: "Its keys get no deliveries until their holder settles its messages. 'jumpmq queues members {{ $labels.queue }}' names the holder: close its connection if it is stuck."
+      - alert: JumpMqElasticQueueSkewed
+        expr: max by (job, vhost, queue) (jumpmq_elastic_skewed) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Nearly all messages of queue {{ $labels.queue }} in {{ $labels.vhost }} fall into one bucket"
+          description: "One consumer gets them all. Check that publishers set the key; jumpmq_elastic_messages_without_key_total counts messages that have none."
+      - alert: JumpMqMemberFallsBehind
+        expr: max by (job, vhost, queue) (jumpmq_elastic_largest_backlog_messages) > 10000
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A member of queue {{ $labels.queue }} in {{ $labels.vhost }} has {{ $value | humanize }} ready messages"
+          description: "Keys never move because of load. 'jumpmq queues members {{ $labels.queue }}' names the member: restart it, lower its weight, or add consumers."
   - name: jumpmq-replication
     rules:
       - alert: JumpMqQuorumQueuesDown

@@ -1,4 +1,4 @@
-# When the alerts on replication fire. Run with: promtool test rules jumpmq-alerts-test.yml
+# When the alerts on replication and elastic queues fire. Run with: promtool test rules jumpmq-alerts-test.yml
 rule_files:
   - ../../main/grafana/jumpmq-alerts.yml
 tests:
@@ -88,3 +88,14 @@ tests:
         exp_samples:
           - {labels: '{alertname="JumpMqRouterIsCutOff"}', value: 1}
           - {labels: '{alertname="JumpMqRoutersAreDown"}', value: 1}
+  - name: a short hand-over is silent, and one that is stuck is an alert
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_longest_wait_seconds{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 0 30 0 60 120 180
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[4m])
+        eval_time: 4m
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="JumpMqHandOverWaits"}', value: 1}]

@@ -36,7 +36,7 @@ public final class Main {
                 new ConfigCommand(console),
                 new PerfCommand(console),
                 new CtlCommand(console),
-                new QueuesCommand(console),
+                QueuesCommand.commandLine(console),
                 new DemoCommand(console, Main::embedded));
     }
 

@@ -1,6 +1,7 @@
 package io.jumpmq.cli;
 
 import io.jumpmq.cli.http.Connect;
+import io.jumpmq.cli.http.ManagementClient;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -16,8 +17,16 @@ final class BrokerOptions {
     private String vhost = "/";
 
     LiveRing ring(String exchange) {
+        return new LiveRing(client(), vhost, exchange);
+    }
+
+    LiveElasticQueue elasticQueue(String name) {
+        return new LiveElasticQueue(client(), vhost, name);
+    }
+
+    private ManagementClient client() {
         try {
-            return new LiveRing(connect.client(), vhost, exchange);
+            return connect.client();
         } catch (IllegalArgumentException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         }

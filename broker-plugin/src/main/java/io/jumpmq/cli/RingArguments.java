@@ -55,6 +55,10 @@ final class RingArguments {
     }
 
     static Map<String, Integer> weights(List<String> weights) {
+        return weights(weights, 0);
+    }
+
+    static Map<String, Integer> weights(List<String> weights, int min) {
         Map<String, Integer> wanted = new LinkedHashMap<>();
         for (String text : weights) {
             int equals = text.lastIndexOf('=');
@@ -63,26 +67,26 @@ final class RingArguments {
             }
             String name = text.substring(0, equals);
             if (name.getBytes(UTF_8).length > LONGEST_NAME) {
-                throw new UsageException("a destination name must not exceed " + LONGEST_NAME + " bytes: "
-                        + name.substring(0, 40) + "…");
+                throw new UsageException(
+                        "a name must not exceed " + LONGEST_NAME + " bytes: " + name.substring(0, 40) + "…");
             }
-            if (wanted.put(name, weight(name, text.substring(equals + 1))) != null) {
+            if (wanted.put(name, weight(name, text.substring(equals + 1), min)) != null) {
                 throw new UsageException("more than one weight given for " + name);
             }
         }
         return wanted;
     }
 
-    private static int weight(String name, String text) {
+    private static int weight(String name, String text, int min) {
         try {
             int weight = Integer.parseInt(text);
-            if (weight >= 0 && weight <= Ring.MAX_WEIGHT) {
+            if (weight >= min && weight <= Ring.MAX_WEIGHT) {
                 return weight;
             }
         } catch (NumberFormatException e) {
             // Said below.
         }
-        throw new UsageException("the weight of " + name + " must be a whole number from 0 to " + Ring.MAX_WEIGHT
-                + ", not '" + text + "'");
+        throw new UsageException("the weight of " + name + " must be a whole number from " + min + " to "
+                + Ring.MAX_WEIGHT + ", not '" + text + "'");
     }
 }

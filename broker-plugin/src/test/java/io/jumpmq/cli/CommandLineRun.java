@@ -20,7 +20,8 @@ public record CommandLineRun(int code, String out, String err) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         StringWriter err = new StringWriter();
         Console console = new Console(new ByteArrayInputStream(input), out, new PrintWriter(err, true), false, false);
-        int code = JumpMqCommand.run(console, List.of(new CtlCommand(console), new QueuesCommand(console)), arguments);
+        int code = JumpMqCommand.run(
+                console, List.of(new CtlCommand(console), QueuesCommand.commandLine(console)), arguments);
         return new CommandLineRun(code, out.toString(UTF_8), err.toString());
     }
 }

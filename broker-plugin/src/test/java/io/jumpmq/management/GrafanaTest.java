@@ -47,6 +47,8 @@ class GrafanaTest {
             api.put("exchanges/%2f/orders", "{\"type\":\"x-consistent-hash\"}").expect(201);
             api.put("queues/%2f/q1", "{}").expect(201);
             api.put("queues/%2f/q2", "{}").expect(201);
+            api.put("queues/%2f/elastic", "{\"arguments\":{\"x-elastic\":true}}")
+                    .expect(201);
             api.put("rings/%2f/orders/weights", "{\"weights\":{\"q1\":1,\"q2\":1}}")
                     .expect(200);
             ConnectionFactory factory = new ConnectionFactory();

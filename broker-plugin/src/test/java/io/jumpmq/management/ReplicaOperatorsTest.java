@@ -256,7 +256,12 @@ class ReplicaOperatorsTest {
                     .expect(400);
             api.post("queues/quorum/%2F/classic/replicas/add", "{\"node\":\"n2\"}")
                     .expect(503);
-            assertThat(fail(69, "queues add_member q n9")).contains("no node 'n9'");
+            for (String verb : List.of("add_member", "delete_member", "transfer_leadership", "force-leader")) {
+                assertThat(fail(65, "queues " + verb + " q n9")).contains("no node 'n9'");
+            }
+            assertThat(fail(65, "queues grow n2 all --queue-pattern (")).contains("not a valid regular expression");
+            assertThat(fail(65, "queues rebalance all --vhost-pattern (")).contains("not a valid regular expression");
+            assertThat(fail(65, "queues quorum_status set")).contains("no queue 'set'");
             assertThat(fail(65, "queues grow n9 all")).contains("no node 'n9'");
             assertThat(fail(64, "queues grow n2 odd")).contains("all or even");
             assertThat(fail(64, "queues add_member q")).contains("not enough arguments");

@@ -52,17 +52,25 @@ public final class ConsumerMember {
         if (!(value instanceof LongString string)) {
             throw invalid(ID, queue, "expected a string");
         }
-        byte[] bytes = string.bytes();
-        if (bytes.length == 0 || bytes.length > MAX_ID_BYTES) {
-            throw invalid(ID, queue, "expected 1 to " + MAX_ID_BYTES + " bytes, got " + bytes.length);
-        }
         String id = string.toString();
-        if (!Arrays.equals(id.getBytes(UTF_8), bytes) || id.chars().anyMatch(Character::isISOControl)) {
-            throw invalid(ID, queue, "expected UTF-8 text without control characters");
-        } else if (id.startsWith(ANONYMOUS_PREFIX)) {
-            throw invalid(ID, queue, "the prefix '" + ANONYMOUS_PREFIX + "' is reserved for anonymous members");
+        String fault = Arrays.equals(id.getBytes(UTF_8), string.bytes()) ? faultOfId(id) : "expected UTF-8 text";
+        if (fault != null) {
+            throw invalid(ID, queue, fault);
         }
         return id;
+    }
+
+    /** Why a text cannot be a named member's id; null if it can. */
+    static @Nullable String faultOfId(String id) {
+        int bytes = id.getBytes(UTF_8).length;
+        if (bytes == 0 || bytes > MAX_ID_BYTES) {
+            return "expected 1 to " + MAX_ID_BYTES + " bytes, got " + bytes;
+        } else if (id.chars().anyMatch(Character::isISOControl)) {
+            return "expected UTF-8 text without control characters";
+        }
+        return id.startsWith(ANONYMOUS_PREFIX)
+                ? "the prefix '" + ANONYMOUS_PREFIX + "' is reserved for anonymous members"
+                : null;
     }
 
     private static AmqpException invalid(String name, QueueRecord queue, String reason) {

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.catalog;
 
-import static io.jumpmq.broker.elastic.MemberOptions.ANONYMOUS_PREFIX;
 import static io.jumpmq.broker.elastic.MemberOptions.MAX_WEIGHT;
 
 import io.jumpmq.value.AmqpException;
@@ -46,13 +45,10 @@ public record MemberWeight(String member, int weight) {
     }
 
     private void requireValid() {
-        if (member.isEmpty()) {
-            throw refused("a member id must not be empty");
-        } else if (member.startsWith(ANONYMOUS_PREFIX)) {
-            throw refused("an id that starts with '" + ANONYMOUS_PREFIX + "' is that of an anonymous member:"
-                    + " only a member with an x-member-id can have an operator's weight");
+        String fault = ConsumerMember.faultOfId(member);
+        if (fault != null) {
+            throw refused("a weight needs a valid x-member-id: " + fault);
         }
-        Topology.requireShort("a member id", member);
         if (weight < UNSET || weight > MAX_WEIGHT) {
             throw refused("the weight of member '" + member + "' must be from 1 to " + MAX_WEIGHT + ", not " + weight);
         }

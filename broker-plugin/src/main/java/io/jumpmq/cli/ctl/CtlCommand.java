@@ -1,13 +1,10 @@
 package io.jumpmq.cli.ctl;
 
 import io.jumpmq.cli.Console;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code jumpmq ctl VERB …}: what scripts do with rabbitmqctl and rabbitmq-diagnostics. */
 @Command(
@@ -17,17 +14,6 @@ import picocli.CommandLine.Parameters;
             "Columns, formats and exit codes follow RabbitMQ's. 'jumpmq ctl help' lists the verbs."
         })
 public final class CtlCommand extends VerbCommand {
-    @Parameters(
-            index = "0",
-            paramLabel = "VERB",
-            arity = "0..1",
-            completionCandidates = Names.class,
-            description = "The verb to run.")
-    private @Nullable String verb;
-
-    @Parameters(index = "1..*", paramLabel = "ARGUMENT", description = "The verb's arguments; see 'jumpmq ctl help'.")
-    private List<String> arguments = List.of();
-
     @Option(names = "--priority", paramLabel = "N", description = "The priority of a policy. Default: 0.")
     long priority;
 
@@ -83,17 +69,9 @@ public final class CtlCommand extends VerbCommand {
             description = "For check_for_quorum_queues_without_an_elected_leader: check all virtual hosts.")
     boolean acrossAllVhosts;
 
-    /** The verbs, for completion. */
-    static final class Names implements Iterable<String> {
-        @Override
-        public Iterator<String> iterator() {
-            return Verbs.ALL.keySet().iterator();
-        }
-    }
-
     /** The command on this console. */
     public CtlCommand(Console console) {
-        super(console, "ctl");
+        super(console, "ctl", Verbs.ALL.keySet());
     }
 
     @Override
@@ -102,12 +80,7 @@ public final class CtlCommand extends VerbCommand {
     }
 
     @Override
-    @Nullable String verb() {
-        return verb;
-    }
-
-    @Override
-    Task task(String name) {
+    Task task(String name, List<String> arguments) {
         Verb known = find(name, Verbs.ALL);
         requireArguments(arguments, known.usage(), known.min(), known.max());
         return () -> known.action().run(this, arguments);

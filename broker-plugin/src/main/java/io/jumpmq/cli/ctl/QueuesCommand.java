@@ -1,37 +1,23 @@
 package io.jumpmq.cli.ctl;
 
 import io.jumpmq.cli.Console;
-import java.util.Iterator;
+import io.jumpmq.cli.ElasticCommands;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code jumpmq queues VERB …}: what scripts do with rabbitmq-queues. */
 @Command(
         name = "queues",
         description = {
-            "Shows and changes the replicas of quorum queues, as rabbitmq-queues does.",
-            "'jumpmq queues help' lists the verbs. See docs/replication.md."
+            "Manages the replicas of quorum queues and the members of elastic queues.",
+            "The verbs, which 'jumpmq queues help' lists, follow rabbitmq-queues; see docs/replication.md.",
+            "The commands for elastic queues have their own options, and the exit codes of 'jumpmq'; see docs/elastic-queues.md."
         })
 public final class QueuesCommand extends VerbCommand {
-    @Parameters(
-            index = "0",
-            paramLabel = "VERB",
-            arity = "0..1",
-            completionCandidates = Names.class,
-            description = "The verb to run.")
-    private @Nullable String verb;
-
-    @Parameters(
-            index = "1..*",
-            paramLabel = "ARGUMENT",
-            description = "The verb's arguments; see 'jumpmq queues help'.")
-    private List<String> arguments = List.of();
-
     @Option(
             names = "--vhost-pattern",
             paramLabel = "REGEX",
@@ -56,17 +42,13 @@ public final class QueuesCommand extends VerbCommand {
     @Option(names = "--yes", description = "For force-leader: do not ask for confirmation.")
     boolean yes;
 
-    /** The verbs, for completion. */
-    static final class Names implements Iterable<String> {
-        @Override
-        public Iterator<String> iterator() {
-            return ReplicaVerbs.ALL.keySet().iterator();
-        }
+    private QueuesCommand(Console console) {
+        super(console, "queues", ReplicaVerbs.ALL.keySet());
     }
 
-    /** The command on this console. */
-    public QueuesCommand(Console console) {
-        super(console, "queues");
+    /** The command on this console, with its subcommands for elastic queues. */
+    public static CommandLine commandLine(Console console) {
+        return ElasticCommands.addTo(new CommandLine(new QueuesCommand(console)), console);
     }
 
     @Override
@@ -77,12 +59,7 @@ public final class QueuesCommand extends VerbCommand {
     }
 
     @Override
-    @Nullable String verb() {
-        return verb;
-    }
-
-    @Override
-    Task task(String name) {
+    Task task(String name, List<String> arguments) {
         ReplicaVerbs.Entry known = find(name, ReplicaVerbs.ALL);
         requireArguments(arguments, known.usage(), known.arity(), known.arity());
         return () -> known.action().run(this, arguments);

@@ -9,12 +9,17 @@ import io.jumpmq.text.Suggestion;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** A command in the style of RabbitMQ's tools: a verb with arguments, and the options, formats and exit codes that they share. */
 @Command(
@@ -34,8 +39,14 @@ import picocli.CommandLine.Option;
 public abstract class VerbCommand implements Callable<Integer> {
     static final long POLL_MILLIS = 200;
 
+    /** Errors of the API that mean invalid data, although RabbitMQ's statuses for them do not say so. */
+    private static final Set<String> INVALID_DATA = Set.of("unknown_node", "invalid_pattern");
+
     private final Console console;
     private final String command;
+    private final PositionalParamSpec verbParameter;
+    private final PositionalParamSpec argumentsParameter;
+    private List<String> subcommands = List.of();
 
     @Mixin
     private final Connect connect = new Connect();
@@ -90,29 +101,55 @@ public abstract class VerbCommand implements Callable<Integer> {
         void run() throws InterruptedException;
     }
 
-    VerbCommand(Console console, String name) {
+    VerbCommand(Console console, String name, Set<String> names) {
         this.console = console;
         this.command = "jumpmq " + name;
+        this.verbParameter = PositionalParamSpec.builder()
+                .index("0")
+                .arity("0..1")
+                .type(String.class)
+                .paramLabel("VERB")
+                .completionCandidates(names)
+                .preprocessor((rest, spec, parameter, info) -> endSubcommands(spec))
+                .description("The verb to run.")
+                .build();
+        this.argumentsParameter = PositionalParamSpec.builder()
+                .index("1..*")
+                .arity("0..1")
+                .type(List.class)
+                .auxiliaryTypes(String.class)
+                .paramLabel("ARGUMENT")
+                .description("The verb's arguments; see '" + command + " help'.")
+                .build();
+    }
+
+    @Spec
+    final void addParameters(CommandSpec spec) {
+        spec.addPositional(verbParameter).addPositional(argumentsParameter);
+    }
+
+    /** After a verb, a word such as 'set' is a queue's name, not a subcommand. */
+    private boolean endSubcommands(CommandSpec spec) {
+        subcommands = List.copyOf(spec.subcommands().keySet());
+        subcommands.forEach(spec::removeSubcommand);
+        return false;
     }
 
     /** The usage of each supported verb, in alphabetical order, with a sentence that describes it. */
     public abstract Map<String, String> verbs();
 
-    /** The verb on the command line. */
-    abstract @Nullable String verb();
-
     /** Finds a verb and checks the number of its arguments. */
-    abstract Task task(String name);
+    abstract Task task(String name, List<String> arguments);
 
     @Override
     public final Integer call() throws InterruptedException {
         try {
-            String verb = verb();
+            String verb = verbParameter.getValue();
             if (verb == null || verb.equals("help")) {
                 console.print(help());
                 return verb == null ? CtlException.USAGE : 0;
             }
-            Task task = task(verb);
+            Task task = task(verb, Objects.requireNonNullElse(argumentsParameter.getValue(), List.of()));
             requireFormatter();
             requireNoOtherNode();
             task.run();
@@ -123,7 +160,9 @@ public abstract class VerbCommand implements Callable<Integer> {
         } catch (ManagementException e) {
             error("Error:\n"
                     + (e.isNotFound() && !hasVhost() ? "Virtual host '" + vhost + "' does not exist" : e.getMessage()));
-            return e.status() == 404 ? CtlException.DATA : CtlException.UNAVAILABLE;
+            boolean isInvalid = e.status() == 404
+                    || INVALID_DATA.contains(e.document().path("error").asText());
+            return isInvalid ? CtlException.DATA : CtlException.UNAVAILABLE;
         } catch (IllegalArgumentException e) {
             error("Error (argument validation): " + e.getMessage());
             return CtlException.USAGE;
@@ -133,7 +172,9 @@ public abstract class VerbCommand implements Callable<Integer> {
     private String help() {
         StringBuilder text = new StringBuilder("Usage: " + command + " [OPTIONS] VERB [ARGUMENTS]\n\n");
         verbs().forEach((usage, summary) -> text.append("  " + usage + "\n      " + summary + "\n"));
-        return text.append("\n'" + command + " --help' lists the options.\n").toString();
+        return text.append("\n'" + command + " --help' lists the options"
+                        + (subcommands.isEmpty() ? "" : ", and the commands " + String.join(", ", subcommands)) + ".\n")
+                .toString();
     }
 
     <V> V find(String name, Map<String, V> verbs) {

@@ -26,6 +26,7 @@ public final class ApiRoutes {
         new ExchangeResources(gathering, statistics, channel, node.format()).addTo(routes);
         QueueDocuments queues = new QueueDocuments(node, gathering, statistics, channel);
         new QueueResources(queues, channel).addTo(routes);
+        new MemberResources(node, gathering).addTo(routes);
         new HomeResources(node).addTo(routes);
         new BackupResources(node).addTo(routes);
         new ReplicaResources(node, queues).addTo(routes);

@@ -132,6 +132,9 @@ final class QueueDocuments {
         Map<String, @Nullable Object> map = Documents.queue(queue);
         map.put("exclusive", queue.isExclusive());
         map.put("type", queue.settings().quorum() ? "quorum" : "classic");
+        if (queue.isElastic()) {
+            map.put("elastic", true);
+        }
         replicas(health, queue).addTo(map);
         map.put("state", stat == null ? "down" : figures.stopped() ? "stopped" : "running");
         map.put("damaged_messages", node.broker().store().damaged(queue.site().id()));

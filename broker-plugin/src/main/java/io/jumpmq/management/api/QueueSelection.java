@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.PatternSyntaxException;
 
-/** Finds the queues that a request about replicas names. */
+/** Finds the queues that a request about replicas or members names. */
 final class QueueSelection {
     private QueueSelection() {}
 
@@ -40,16 +40,19 @@ final class QueueSelection {
         try {
             pattern = NamePattern.of(expression);
         } catch (PatternSyntaxException e) {
-            throw HttpError.badRequest(
-                    "\"" + expression + "\" is not a valid regular expression: " + e.getDescription());
+            throw invalidPattern("\"" + expression + "\" is not a valid regular expression: " + e.getDescription());
         }
         return name -> {
             try {
                 return pattern.search(name);
             } catch (NamePattern.TooCostlyException e) {
-                throw HttpError.badRequest(
+                throw invalidPattern(
                         "the regular expression \"" + expression + "\" takes too long to match: simplify it");
             }
         };
+    }
+
+    private static HttpError invalidPattern(String reason) {
+        return new HttpError(400, "invalid_pattern", reason);
     }
 }

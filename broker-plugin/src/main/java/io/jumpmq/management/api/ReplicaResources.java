@@ -152,7 +152,7 @@ final class ReplicaResources {
         try {
             return ClusterDocuments.named(node.cluster(), name);
         } catch (HttpError e) {
-            throw refused(e.reason());
+            throw new HttpError(503, "unknown_node", e.reason());
         }
     }
 

@@ -165,7 +165,7 @@ final class RingResources {
         return Answer.of(map);
     }
 
-    private static byte[] key(Call call) {
+    static byte[] key(Call call) {
         String text = call.query("key");
         String hex = call.query("hex");
         if (hex != null) {

@@ -107,7 +107,7 @@ final class DefinitionExport {
                     .forEach(policy -> policies.add(Documents.policy(vhost.name(), policy)));
             sorted(vhost.queues(), QueueRecord::name).stream()
                     .filter(queue -> !queue.isExclusive())
-                    .forEach(queue -> queues.add(Documents.queue(queue)));
+                    .forEach(queue -> queues.add(queue(queue)));
             for (ExchangeRecord exchange : sorted(vhost.exchanges(), ExchangeRecord::name)) {
                 if (!exchange.name().isEmpty() && !exchange.name().startsWith("amq.")) {
                     exchanges.add(Documents.exchange(exchange));
@@ -127,6 +127,14 @@ final class DefinitionExport {
         all.put("exchanges", exchanges);
         all.put("bindings", bindings);
         all.put("rings", rings);
+    }
+
+    private static Map<String, @Nullable Object> queue(QueueRecord queue) {
+        Map<String, @Nullable Object> map = Documents.queue(queue);
+        if (!queue.memberWeights().isEmpty()) {
+            map.put("member_weights", queue.memberWeights());
+        }
+        return map;
     }
 
     /** A ring; none if it is empty, or a queue is on it that is not exported: nobody could make it again. */

@@ -7,12 +7,14 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.AccessResources;
 import io.jumpmq.management.api.Documents;
 import io.jumpmq.management.api.GlobalParameterResources;
+import io.jumpmq.management.api.MemberResources;
 import io.jumpmq.management.api.MissingReplicas;
 import io.jumpmq.management.api.PolicyResources;
 import io.jumpmq.management.api.RingDocuments;
@@ -301,6 +303,10 @@ final class DefinitionImport {
                 fields.truth("auto_delete", false),
                 arguments,
                 node.broker().operator()));
+        List<MemberWeight> weights = MemberResources.weights(fields.object("member_weights"));
+        if (!weights.isEmpty()) {
+            commands.add(element.place, new Command.SetMemberWeights(element.vhost(), name, weights));
+        }
         MissingReplicas.of(arguments, nodes).ifPresent(element::warn);
     }
 

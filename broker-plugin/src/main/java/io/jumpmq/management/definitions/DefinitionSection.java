@@ -18,7 +18,7 @@ enum DefinitionSection {
     GLOBAL_PARAMETERS("global parameter", "name", "", "value"),
     PARAMETERS("parameter", "name", "component", "value"),
     POLICIES("policy", "name", "pattern definition", "apply-to priority"),
-    QUEUES("queue", "name", "", "type durable auto_delete arguments"),
+    QUEUES("queue", "name", "", "type durable auto_delete arguments member_weights"),
     EXCHANGES("exchange", "name", "type", "durable auto_delete internal arguments"),
     BINDINGS("binding", "destination", "source", "destination_type routing_key arguments"),
     RINGS("ring", "exchange", "", "");

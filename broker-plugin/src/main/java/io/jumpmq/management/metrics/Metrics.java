@@ -24,6 +24,7 @@ final class Metrics {
     private final MessageMetrics messages;
     private final ObjectMetrics objects;
     private final RingMetrics rings;
+    private final ElasticMetrics elastic;
     private final StoreMetrics store;
     private final ClusterMetrics cluster;
     private final RouterMetrics routers;
@@ -38,6 +39,7 @@ final class Metrics {
         this.messages = new MessageMetrics(sums);
         this.objects = new ObjectMetrics(node, statistics);
         this.rings = new RingMetrics(node);
+        this.elastic = new ElasticMetrics(node);
         this.store = new StoreMetrics(node.broker().store());
         this.cluster = new ClusterMetrics(node);
         this.routers = new RouterMetrics(node.broker());
@@ -89,6 +91,7 @@ final class Metrics {
     private MetricFamilies own() {
         MetricFamilies own = new MetricFamilies(JUMPMQ);
         rings.addTo(own);
+        elastic.addTo(own);
         node.addOwnTo(own);
         cluster.addTo(own);
         routers.addTo(own);

@@ -174,7 +174,8 @@ class ElasticDeclarationTest {
         catalog.queue("q", ELASTIC);
         assertRefused(() -> catalog.run(weight("a", 10_001)), "from 1 to 10000");
         assertRefused(() -> catalog.run(weight("a", -1)), "from 1 to 10000");
-        assertRefused(() -> catalog.run(weight("", 1)), "must not be empty");
+        assertRefused(() -> catalog.run(weight("", 1)), "1 to 255 bytes");
+        assertRefused(() -> catalog.run(weight("a\n", 1)), "control characters");
         assertRefused(() -> catalog.run(weight("é".repeat(128), 1)), "255 bytes");
         assertRefused(() -> catalog.run(weight("amq.member-1", 1)), "anonymous member");
         catalog.run(new Command.SetMemberWeights(

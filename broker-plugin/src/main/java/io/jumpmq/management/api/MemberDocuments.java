@@ -1,0 +1,138 @@
+package io.jumpmq.management.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.catalog.MemberWeight;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.elastic.ElasticFigures;
+import io.jumpmq.broker.elastic.ElasticSettings;
+import io.jumpmq.broker.elastic.ElasticSnapshot;
+import io.jumpmq.ring.Assignment;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** An elastic queue's members and buckets as documents. */
+final class MemberDocuments {
+    private static final int MAX_HAND_OVERS = 100;
+    private static final int LONGEST_LINES = 10;
+
+    private MemberDocuments() {}
+
+    static Map<String, @Nullable Object> members(String node, QueueRecord queue, ElasticSnapshot now) {
+        ElasticSettings settings = Objects.requireNonNull(queue.settings().elastic());
+        ElasticFigures figures = now.figures();
+        List<ElasticSnapshot.Bucket> waiting = now.waiting();
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("vhost", queue.vhost());
+        map.put("queue", queue.name());
+        map.put("node", node);
+        map.put("hash_on", hashedOn(settings));
+        map.put("bucket_count", settings.buckets());
+        map.put(
+                "members",
+                now.members().stream()
+                        .map(member -> member(member, settings.buckets()))
+                        .toList());
+        map.put("weights", queue.memberWeights());
+        map.put("buckets_moved", figures.bucketsMoved());
+        map.put("buckets_waiting", waiting.size());
+        map.put(
+                "hand_overs",
+                waiting.stream()
+                        .limit(MAX_HAND_OVERS)
+                        .map(MemberDocuments::bucket)
+                        .toList());
+        map.put(
+                "longest_lines",
+                now.longest(LONGEST_LINES).stream().map(MemberDocuments::bucket).toList());
+        map.put("messages_without_key", figures.withoutKey());
+        map.put("skewed", figures.crowdedBucket() >= 0);
+        return map;
+    }
+
+    private static String hashedOn(ElasticSettings settings) {
+        if (settings.hashHeader() != null) {
+            return "header " + settings.hashHeader();
+        }
+        return settings.hashProperty() == null ? "routing key" : "property " + settings.hashProperty();
+    }
+
+    private static Map<String, @Nullable Object> member(ElasticSnapshot.Member member, int buckets) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("id", member.id());
+        map.put("named", member.named());
+        map.put("state", member.state().name().toLowerCase(Locale.ROOT));
+        map.put("weight", member.weight());
+        map.put("consumer_tags", member.consumerTags());
+        map.put("buckets", member.buckets());
+        map.put("share", (double) member.buckets() / buckets);
+        map.put("messages_ready", member.ready());
+        map.put("messages_unacknowledged", member.unsettled());
+        map.put("oldest_milliseconds", member.ready() == 0 ? null : member.oldestMillis());
+        return map;
+    }
+
+    private static Map<String, @Nullable Object> bucket(ElasticSnapshot.Bucket bucket) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("bucket", bucket.number());
+        map.put("owner", bucket.owner());
+        map.put("holder", bucket.holder());
+        map.put("messages_ready", bucket.ready());
+        map.put("messages_unacknowledged", bucket.unsettled());
+        map.put("waited_milliseconds", bucket.waitedMillis() < 0 ? null : bucket.waitedMillis());
+        return map;
+    }
+
+    static Map<String, @Nullable Object> location(byte[] key, ElasticSnapshot now) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("key", new String(key, UTF_8));
+        map.putAll(bucket(now.locate(key)));
+        return map;
+    }
+
+    static Map<String, @Nullable Object> preview(
+            ElasticSnapshot now, ElasticSnapshot.Preview preview, List<MemberWeight> changes) {
+        Assignment before = now.assignment();
+        Assignment after = preview.after();
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("moved", (double) preview.bucketsMoved() / before.bucketCount());
+        map.put("buckets_moved", preview.bucketsMoved());
+        map.put("messages_moved", preview.messagesMoved());
+        map.put(
+                "members",
+                Stream.concat(before.members().stream(), after.members().stream())
+                        .filter(Assignment.Member::present)
+                        .map(Assignment.Member::id)
+                        .distinct()
+                        .map(id -> comparison(id, before, after))
+                        .toList());
+        map.put(
+                "unknown_members",
+                changes.stream()
+                        .filter(change -> change.weight() != MemberWeight.UNSET && weight(before, change.member()) == 0)
+                        .map(MemberWeight::member)
+                        .toList());
+        return map;
+    }
+
+    private static Map<String, Object> comparison(String id, Assignment before, Assignment after) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("id", id);
+        map.put("weight_before", weight(before, id));
+        map.put("weight_after", weight(after, id));
+        map.put("share_before", (double) before.bucketsOf(id) / before.bucketCount());
+        map.put("share_after", (double) after.bucketsOf(id) / after.bucketCount());
+        return map;
+    }
+
+    /** 0 for a member that is not present. */
+    private static int weight(Assignment assignment, String id) {
+        Assignment.Member member = assignment.member(id);
+        return member != null && member.present() ? member.weight() : 0;
+    }
+}

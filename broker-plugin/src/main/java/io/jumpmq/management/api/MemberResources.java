@@ -1,0 +1,161 @@
+package io.jumpmq.management.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.MemberWeight;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.elastic.ElasticSnapshot;
+import io.jumpmq.broker.elastic.MemberOptions;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.QueueUnreachableException;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.security.Permission.Operation;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** {@code /queues/VHOST/NAME/members}: the members of an elastic queue. The node that leads the queue answers the questions. */
+public final class MemberResources {
+    private static final String MEMBERS = "/queues/{vhost}/{name}/members";
+
+    /** The most members that a preview adds or removes; each takes one reassignment. */
+    private static final int MAX_STEPS = 1_000;
+
+    /** A question is forwarded to the leader with its body. */
+    private static final int MAX_QUESTION_BYTES = 1 << 20;
+
+    private final Node node;
+    private final ScatterGather gathering;
+
+    private interface Question {
+        Object answer(Call call, QueueRecord queue, ElasticSnapshot snapshot);
+    }
+
+    MemberResources(Node node, ScatterGather gathering) {
+        this.node = node;
+        this.gathering = gathering;
+    }
+
+    void addTo(Routes routes) {
+        routes.get(MEMBERS, onLeader("members", (call, queue, now) -> MemberDocuments.members(node.name(), queue, now)))
+                .get(
+                        MEMBERS + "/locate",
+                        onLeader(
+                                "members/locate",
+                                (call, queue, now) -> MemberDocuments.location(RingResources.key(call), now)))
+                .ask(MEMBERS + "/preview", Call::visibleVhost, onLeader("members/preview", MemberResources::preview))
+                .put(MEMBERS + "/weights", MemberResources::requireChangeable, MemberResources::setWeights);
+    }
+
+    private Function<Call, Answer> onLeader(String name, Question question) {
+        Function<Call, Answer> anywhere = gathering.any(name, call -> {
+            QueueRecord queue = elasticQueue(call);
+            if (!node.broker().queues().runs(queue)) {
+                throw HttpError.notFound();
+            }
+            return Answer.of(question.answer(call, queue, snapshot(queue)));
+        });
+        return call -> {
+            QueueRecord queue = elasticQueue(call);
+            if (call.body().length > MAX_QUESTION_BYTES) {
+                throw new HttpError(413, "too_large", "the body must not exceed " + MAX_QUESTION_BYTES + " bytes");
+            }
+            try {
+                return anywhere.apply(call);
+            } catch (HttpError e) {
+                throw e.status() == 404 ? HttpError.of(new QueueUnreachableException(queue)) : e;
+            }
+        };
+    }
+
+    private ElasticSnapshot snapshot(QueueRecord queue) {
+        CompletableFuture<QueueReply<ElasticSnapshot>> reply = new CompletableFuture<>();
+        Loop loop = node.broker().queues().loopOf(queue);
+        loop.submit(port -> port.snapshot(loop, reply::complete), queue.port());
+        if (Call.await(reply) instanceof QueueReply.Answered<ElasticSnapshot> answered) {
+            return answered.value();
+        }
+        throw HttpError.of(new QueueUnreachableException(queue));
+    }
+
+    private static QueueRecord elasticQueue(Call call) {
+        QueueRecord queue = QueueSelection.named(call);
+        if (!queue.isElastic()) {
+            throw HttpError.badRequest(queue + " is not an elastic queue");
+        }
+        return queue;
+    }
+
+    private static Object preview(Call call, QueueRecord queue, ElasticSnapshot now) {
+        Fields body = call.json();
+        long add = body.number("add", 0);
+        Set<String> remove = removals(body);
+        if (add < 0 || add > MAX_STEPS || remove.size() > MAX_STEPS) {
+            throw HttpError.badRequest("a preview can add and remove from 0 to " + MAX_STEPS + " members");
+        }
+        List<MemberWeight> changes = weights(body.object("weights"));
+        Map<String, Integer> weights = MemberWeight.applied(queue, changes);
+        for (ElasticSnapshot.Member member : now.members()) {
+            if (member.consumerWeight() > 0) {
+                weights.putIfAbsent(member.id(), member.consumerWeight());
+            }
+        }
+        try {
+            return MemberDocuments.preview(now, now.preview((int) add, remove, weights), changes);
+        } catch (IllegalArgumentException e) {
+            throw HttpError.badRequest(e.getMessage() + " in " + queue);
+        }
+    }
+
+    private static Set<String> removals(Fields body) {
+        JsonNode given = body.node().path("remove");
+        if (body.has("remove") && !(given.isArray() && given.valueStream().allMatch(JsonNode::isTextual))) {
+            throw HttpError.badRequest("remove must be an array of member ids");
+        }
+        Set<String> ids = new LinkedHashSet<>();
+        given.forEach(id -> ids.add(id.textValue()));
+        return ids;
+    }
+
+    /** As for a ring's weights, which need read access to the source of the messages and write access to their destinations. */
+    private static void requireChangeable(Call call) {
+        VirtualHost vhost = call.vhost();
+        call.require(vhost, Operation.READ, "queue", call.at("name"));
+        call.require(vhost, Operation.WRITE, "queue", call.at("name"));
+    }
+
+    private static Answer setWeights(Call call) {
+        QueueRecord queue = elasticQueue(call).requireAccess(call.operator());
+        List<MemberWeight> weights = weights(call.json().object("weights"));
+        if (weights.isEmpty()) {
+            throw HttpError.badRequest("missing weights: send {\"weights\": {\"MEMBER\": 2}}");
+        }
+        call.carryOut(new Command.SetMemberWeights(queue.vhost(), queue.name(), weights));
+        return Answer.done();
+    }
+
+    /** Reads weights by member id; null removes one. Weight 0 is refused: on a ring it means that a destination gets no keys. */
+    public static List<MemberWeight> weights(Fields byMember) {
+        List<MemberWeight> all = new ArrayList<>();
+        for (Map.Entry<String, JsonNode> entry : byMember.node().properties()) {
+            JsonNode weight = entry.getValue();
+            if (!weight.isNull() && !(weight.isInt() && weight.intValue() > 0)) {
+                throw HttpError.badRequest("the weight of member '" + entry.getKey()
+                        + "' must be a whole number from 1 to " + MemberOptions.MAX_WEIGHT + ", or null to remove it");
+            }
+            all.add(new MemberWeight(entry.getKey(), weight.isNull() ? MemberWeight.UNSET : weight.intValue()));
+        }
+        return all;
+    }
+}

@@ -1,0 +1,65 @@
+package io.jumpmq.management.metrics;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.elastic.ElasticFigures;
+import io.jumpmq.management.node.Node;
+import java.util.Comparator;
+import java.util.List;
+
+/** The elastic queues that this node leads. No series is per member: anonymous members have a new id each time. */
+final class ElasticMetrics {
+    /** The oldest queues get series, so that the set is stable between scrapes. */
+    private static final int MAX_QUEUES = 1000;
+
+    private final Node node;
+
+    ElasticMetrics(Node node) {
+        this.node = node;
+    }
+
+    void addTo(MetricFamilies families) {
+        List<QueueRecord> queues = node.broker().catalog().vhosts().stream()
+                .flatMap(vhost -> vhost.queues().stream())
+                .filter(queue -> queue.isElastic() && node.broker().queues().runs(queue))
+                .sorted(Comparator.comparingLong(QueueRecord::id))
+                .toList();
+        queues.stream().limit(MAX_QUEUES).forEach(queue -> add(families, queue));
+        families.gauge(
+                "elastic_queues_omitted",
+                "Elastic queues without series of their own",
+                Math.max(0, queues.size() - MAX_QUEUES));
+    }
+
+    private void add(MetricFamilies families, QueueRecord queue) {
+        ElasticFigures figures = queue.port().elasticFigures();
+        if (figures == null) {
+            return;
+        }
+        String[] labels = {"vhost", queue.vhost(), "queue", queue.name()};
+        families.gauge("elastic_members", "Members, with those in their grace period", figures.members(), labels);
+        families.counter(
+                "elastic_buckets_moved",
+                "Buckets that went from one member to another",
+                figures.bucketsMoved(),
+                labels);
+        families.gauge(
+                "elastic_buckets_waiting", "Buckets that wait for a hand-over", figures.bucketsWaiting(), labels);
+        families.gauge(
+                "elastic_longest_wait_seconds",
+                "Age of the oldest hand-over that waits",
+                figures.longestWaitMillis(node.clock().nowMillis()) / 1000.0,
+                labels);
+        families.gauge(
+                "elastic_largest_backlog_messages",
+                "Ready messages of the member that has the most",
+                figures.largestBacklog(),
+                labels);
+        families.counter(
+                "elastic_messages_without_key", "Messages published without a key", figures.withoutKey(), labels);
+        families.gauge(
+                "elastic_skewed",
+                "1 while nearly all messages fall into one bucket",
+                figures.crowdedBucket() < 0 ? 0 : 1,
+                labels);
+    }
+}
