@@ -964,6 +964,35 @@ const scenarios = {
     }
   },
 
+  async elastic(browser) {
+    for (const width of [1280, 400]) {
+      const window = await Window.open(browser, {width});
+      const {page} = window;
+      await window.login();
+      await page.getByRole('heading', {name: 'Overview'}).waitFor();
+      await window.visit('queues', '/', 'orders');
+      await page.getByText('Nearly all messages fall into one bucket.').waitFor();
+      const rows = caption => page.locator(`.scroll[aria-label="${caption}"] tbody tr`).allInnerTexts();
+      const members = await rows('Members');
+      assert.strictEqual(members.length, 4);
+      assert.match(members[0], /^worker-0\s+absent/);
+      assert.match(members[1], /^worker-1\s+active.*50\.0 %/s);
+      assert.match(members[3], /^<img src=x/);
+      assert.strictEqual(await page.locator('.ring .sector').count(), 3);
+      const waiting = await rows('Hand-overs that wait');
+      assert.ok(waiting.length > 0 && waiting.every(row => row.includes('<img src=x')), `${waiting}`);
+      assert.match((await rows('Longest lines'))[0], /2,999$/);
+      await page.getByLabel('Key', {exact: true}).fill('customer-1');
+      await page.getByRole('button', {name: 'Locate'}).click();
+      await page.locator('.located .bucket').waitFor();
+      assert.strictEqual(await page.locator('.ring .sector.dim').count(), 2, 'only the owner stands out');
+      assert.deepStrictEqual(await page.evaluate(inaccessible), []);
+      assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `wider than ${width}`);
+      await page.screenshot({path: path.join(shots, `elastic-${width}.png`), fullPage: true});
+      await window.close();
+    }
+  },
+
   async refresh(browser) {
     await api('PUT', ['queues', '/', 'watched'], {});
     const window = await Window.open(browser);

@@ -7,6 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.config.Settings;
+import io.jumpmq.management.ElasticScene;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -162,6 +164,23 @@ class WebUiIT {
                 }
                 play("clients", broker);
             }
+        }
+    }
+
+    @Test
+    void showsTheMembersOfAnElasticQueue() throws Exception {
+        try (JumpMq broker =
+                        JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+                ElasticScene scene = new ElasticScene(broker, "orders", Map.of())) {
+            Channel leaving = scene.join("worker-0", 1);
+            scene.join("worker-1", 2);
+            scene.join(null, 1);
+            leaving.close();
+            scene.publish(
+                    2, IntStream.range(0, 20).mapToObj(i -> "customer-" + i).toArray(String[]::new));
+            scene.publish(3_000, (String) null);
+            scene.join("<img src=x onerror=\"window.hacked=1\">", 1);
+            play("elastic", broker);
         }
     }
 

@@ -13,6 +13,12 @@ const CONSUMERS = {
     "consumer-timeout": ["number", "How long a consumer may take to acknowledge a message, in milliseconds; 0 disables the timeout."],
 };
 
+const ELASTIC = {
+    "bucket-prefetch": ["number", "Elastic queues only: unacknowledged deliveries per bucket; 0 means no limit. Default: 1."],
+    "member-grace": ["number", "Elastic queues only: how long an absent named member keeps its keys, in milliseconds. Default: 0."],
+    "member-ttl": ["number", "Elastic queues only: how long an absent named member is remembered, in milliseconds. Default: one hour."],
+};
+
 const DEAD_LETTERS = {
     "dead-letter-exchange": ["text", "The exchange that receives expired, rejected and overflowing messages."],
     "dead-letter-routing-key": ["text", "The routing key for dead-lettered messages. Default: the message's own."],
@@ -23,15 +29,20 @@ export const POLICY = {
     ...LIMITS,
     ...DEAD_LETTERS,
     ...CONSUMERS,
+    ...ELASTIC,
     "target-group-size": ["number", "Quorum queues only: the number of replicas to grow to."],
     "alternate-exchange": ["text", "Exchanges only: the exchange that receives unroutable messages."],
 };
 
 /** Arguments of queues are named like keys of policies, and there are some more. */
 export const QUEUE_ARGUMENTS = {
-    ...Object.fromEntries(Object.entries({ ...LIMITS, ...DEAD_LETTERS, ...CONSUMERS }).map(([name, told]) => [`x-${name}`, told])),
+    ...Object.fromEntries(Object.entries({ ...LIMITS, ...DEAD_LETTERS, ...CONSUMERS, ...ELASTIC }).map(([name, told]) => [`x-${name}`, told])),
     "x-queue-type": ["text", "classic or quorum."],
     "x-quorum-initial-group-size": ["number", "Quorum queues only: the number of replicas. Default: 3."],
+    "x-elastic": ["boolean", "Spreads keys over the queue's consumers, and keeps each key in order."],
+    "x-elastic-buckets": ["number", "Elastic queues only: the number of buckets, from 16 to 65,536. Default: 4,096."],
+    "x-hash-header": ["text", "Elastic queues only: the header that is the key. Default: the routing key."],
+    "x-hash-property": ["text", "Elastic queues only: the property that is the key: message_id, correlation_id, timestamp or group_id."],
     "x-single-active-consumer": ["boolean", "Delivers to only one consumer at a time."],
     "x-max-priority": ["number", "The highest message priority, at most 255."],
 };

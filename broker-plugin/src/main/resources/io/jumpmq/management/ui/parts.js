@@ -86,6 +86,11 @@ export function badge(text, kind = "plain") {
     return h("span", { class: `badge ${kind}` }, text);
 }
 
+/** A banner about something that still works, but not as intended. */
+export function warning(key, headline, ...details) {
+    return h("p", { class: "banner warning", "data-key": key }, h("strong", null, headline), " ", details);
+}
+
 /** A control with its label, which may have a hint. */
 export function field(label, control, hint) {
     control.id ||= newId("field");

@@ -6,6 +6,7 @@ import { drawLines, growth, levels, spanChoice } from "./charts.js";
 import { consumerKey, CONSUMERS_OF_QUEUE } from "./clients.js";
 import { figures } from "./columns.js";
 import { h, newId, patch } from "./dom.js";
+import { ElasticMembers } from "./elastic.js";
 import { bytes, count, rate } from "./format.js";
 import { QUEUE_ARGUMENTS } from "./keys.js";
 import { listing } from "./listing.js";
@@ -30,6 +31,7 @@ const DEPTHS = [
 
 function features(queue) {
     return badges([
+        queue.elastic && "elastic",
         queue.durable && "durable",
         queue.auto_delete && "auto-delete",
         queue.exclusive && "exclusive",
@@ -112,6 +114,7 @@ export function queuePage(view) {
     const warnings = h("div", { class: "banners" });
     const what = h("div");
     const replicas = h("div");
+    const members = new ElasticMembers(view, vhost, name);
     const depths = h("div", { class: "plot" });
     const rates = h("div", { class: "plot" });
     const consumers = h("div");
@@ -120,7 +123,9 @@ export function queuePage(view) {
     view.title(name);
     view.add(
         warnings,
+        members.banner,
         card("Queue", what),
+        members.element,
         replicas,
         h("div", { class: "card" }, span.element, h("div", { class: "columns" }, depths, rates)),
         card("Consumers", consumers),
@@ -184,6 +189,7 @@ export function queuePage(view) {
             }),
         );
         patch(bindings, bindingsTable(view, { caption: "Bindings", side: "source", bindings: bound }));
+        await members.update(queue.elastic && !isDown(queue));
     });
 }
 

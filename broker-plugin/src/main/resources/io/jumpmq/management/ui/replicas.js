@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 import { bytes, count, percent, someOf } from "./format.js";
 import { isDown } from "./outage.js";
-import { badge, card, table } from "./parts.js";
+import { badge, card, table, warning } from "./parts.js";
 import { href } from "./routes.js";
 
 const KINDS = { "in sync": "good", unreachable: "bad" };
@@ -16,10 +16,6 @@ function progress(replica) {
     return replica.state === "catching up"
         ? [h("progress", { value: replica.progress, "aria-label": `Catch-up of ${replica.node}` }), ` ${percent(replica.progress)}, ${bytes(replica.catch_up_bytes)} left`]
         : "–";
-}
-
-function warning(key, headline, ...details) {
-    return h("p", { class: "banner warning", "data-key": key }, h("strong", null, headline), " ", details);
 }
 
 /** How many of the requested replicas are in sync and reachable. Takes a queue, or a ring's destination. */

@@ -94,8 +94,9 @@ function path(tone, key, shape, { marked, mark, thin, plan, down }) {
  * @param marked the key of the destination to tell more about, or null
  * @param mark called with the key of the one that is pointed at, or null
  * @param located the bucket to point at, or null
+ * @param summary the three lines in the middle while no destination is marked
  */
-export function ringFigure({ ring, tones, planned, marked, mark, located }) {
+export function ringFigure({ ring, tones, planned, marked, mark, located, summary }) {
     const all = runs(ring);
     const shapes = new Map();
     for (const [owner, from, to] of all) {
@@ -115,7 +116,7 @@ export function ringFigure({ ring, tones, planned, marked, mark, located }) {
     const focus = ring.destinations.find(destination => keyOf(destination) === marked);
     const lines = focus
         ? [percent(focus.share), shortened(focus.destination, 18), `${count(focus.weight)} of ${counted(ring.bucket_count, "bucket")}`]
-        : [count(ring.bucket_count), ring.bucket_count === 1 ? "bucket" : "buckets", `epoch ${ring.epoch}`];
+        : summary;
     const label =
         `Ring of ${ring.bucket_count} buckets: ` +
         ring.destinations.slice(0, 20).map(d => `${d.destination} ${percent(d.share)}${isDown(d) ? " (down)" : ""}`).join(", ");

@@ -12,21 +12,43 @@ const CHOICE = {
 };
 const HASH = { jump: "XXH3, 64 bits", "jump-back": "XXH3, 64 bits", rabbitmq: "Erlang's phash2" };
 
+/** Where a ring sends a key, and how it comes to that. */
+export function ringLocation(found, hashOn) {
+    return [
+        facts([
+            [`Input (${hashOn})`, h("code", null, found.key)],
+            ["Hash", h("code", { class: "hash" }, found.hash)],
+            [`Position among ${counted(found.bucket_count, "bucket")}`, h("b", { class: "bucket" }, `bucket ${found.bucket}`)],
+            ["Destination", h("b", { class: "destination" }, found.destination)],
+            ["State", [stateBadge(found.state), found.node && `on ${found.node}`]],
+        ]),
+        h(
+            "p",
+            { class: "muted" },
+            `The hash function is ${HASH[found.algorithm] ?? found.algorithm}; ` +
+                `the bucket is chosen by ${CHOICE[found.algorithm] ?? found.algorithm} among buckets 0 to ` +
+                `${count(found.bucket_count - 1)} of epoch ${found.epoch}. The key keeps this destination until the ring changes.`,
+        ),
+    ];
+}
+
 /**
  * The key tester.
  *
- * @param located called with the bucket found, or null
+ * @param describe turns the broker's answer into elements
+ * @param located called with that answer, or null
  */
 export class KeyTester {
     #view;
     #path;
+    #describe;
     #located;
     #key = null;
-    #hashOn = "routing key";
 
-    constructor(view, path, located) {
+    constructor(view, path, describe, located) {
         this.#view = view;
         this.#path = path;
+        this.#describe = describe;
         this.#located = located;
         this.result = h("div", { class: "located", role: "status" });
         this.input = textInput({ required: true, placeholder: "order-42" });
@@ -57,8 +79,7 @@ export class KeyTester {
     }
 
     /** The ring is another one: so may be the answer. */
-    async ringChanged(hashOn) {
-        this.#hashOn = hashOn;
+    async ringChanged() {
         if (this.#key !== null) {
             await this.#ask();
         }
@@ -77,23 +98,7 @@ export class KeyTester {
             this.#located(null);
             return;
         }
-        patch(
-            this.result,
-            facts([
-                [`Input (${this.#hashOn})`, h("code", null, found.key)],
-                ["Hash", h("code", { class: "hash" }, found.hash)],
-                [`Position among ${counted(found.bucket_count, "bucket")}`, h("b", { class: "bucket" }, `bucket ${found.bucket}`)],
-                ["Destination", h("b", { class: "destination" }, found.destination)],
-                ["State", [stateBadge(found.state), found.node && `on ${found.node}`]],
-            ]),
-            h(
-                "p",
-                { class: "muted" },
-                `The hash function is ${HASH[found.algorithm] ?? found.algorithm}; ` +
-                    `the bucket is chosen by ${CHOICE[found.algorithm] ?? found.algorithm} among buckets 0 to ` +
-                    `${count(found.bucket_count - 1)} of epoch ${found.epoch}. The key keeps this destination until the ring changes.`,
-            ),
-        );
-        this.#located(found.bucket);
+        patch(this.result, this.#describe(found));
+        this.#located(found);
     }
 }

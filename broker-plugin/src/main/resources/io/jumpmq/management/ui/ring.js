@@ -6,7 +6,7 @@ import { downWarning, incomplete, ringBanners, ringsBanner } from "./outage.js";
 import { attempt, badge, card, confirm, facts, notice, table } from "./parts.js";
 import { ringReplicaBanner, ringReplicasCard } from "./replicas.js";
 import { keyOf, ringFigure, Tones } from "./ring-figure.js";
-import { KeyTester } from "./ring-keys.js";
+import { KeyTester, ringLocation } from "./ring-keys.js";
 import { ChangePlan } from "./ring-plan.js";
 import { WeightEditor } from "./ring-weights.js";
 import { exchangeHref, href } from "./routes.js";
@@ -150,9 +150,11 @@ export function ringPage(view) {
     const draw = () => {
         if (state.ring !== null) {
             const planned = plan.preview?.destinations ?? null;
+            const { bucket_count, epoch } = state.ring;
+            const summary = [count(bucket_count), bucket_count === 1 ? "bucket" : "buckets", `epoch ${epoch}`];
             patch(
                 figure,
-                ringFigure({ ...state, tones, planned, mark }),
+                ringFigure({ ...state, tones, planned, mark, summary }),
                 h("p", { class: "muted" }, planned ? "Outer ring: current. Inner ring: after the change." : "Hover over a queue to see its buckets."),
             );
         }
@@ -164,8 +166,8 @@ export function ringPage(view) {
     };
     const plan = new ChangePlan(view, path, tones, { changed: draw, reset: () => editor.reset() });
     const editor = new WeightEditor(view, path, tones, plan, mark);
-    const tester = new KeyTester(view, path, located => {
-        state.located = located;
+    const tester = new KeyTester(view, path, found => ringLocation(found, state.ring?.hash_on ?? "key"), found => {
+        state.located = found?.bucket ?? null;
         draw();
     });
     const hotColumns = [
@@ -245,7 +247,7 @@ export function ringPage(view) {
             patch(history, table({ caption: "Change history", columns: historyColumns, rows: changes, key: c => c.epoch }));
         }
         if (another || outageChanged) {
-            await tester.ringChanged(ring.hash_on);
+            await tester.ringChanged();
         }
     });
 }

@@ -1,0 +1,190 @@
+// The members of an elastic queue: their shares of the keys, their backlogs, and the hand-overs that wait.
+
+import { swatch } from "./charts.js";
+import { h, patch } from "./dom.js";
+import { count, counted, duration, percent } from "./format.js";
+import { badge, card, facts, table, warning } from "./parts.js";
+import { keyOf, ringFigure, Tones } from "./ring-figure.js";
+import { KeyTester } from "./ring-keys.js";
+
+const STATES = { active: "good", absent: "change" };
+const MOST_ROWS = 200;
+const UNAVAILABLE = 503;
+
+const asDestination = member => ({ destination: member.id, destination_type: "member", weight: member.buckets, share: member.share });
+const keyOfMember = id => keyOf(asDestination({ id }));
+
+/** A member's buckets are scattered over thousands, so the drawing gathers them into one arc. */
+function asRing({ members, bucket_count }) {
+    const owners = members.filter(member => member.buckets > 0);
+    return {
+        bucket_count: owners.length === 0 ? 0 : bucket_count,
+        destinations: owners.map(asDestination),
+        buckets: owners.map((member, index) => [index, member.buckets]),
+    };
+}
+
+function skewWarning({ skewed, hash_on, messages_without_key }) {
+    return (
+        skewed &&
+        warning(
+            "skewed",
+            "Nearly all messages fall into one bucket.",
+            `One consumer gets them all, however many there are. The key is the ${hash_on}`,
+            messages_without_key > 0 ? `, and ${counted(messages_without_key, "message")} had none.` : ": check that publishers vary it.",
+        )
+    );
+}
+
+/** The part of a queue's page that only an elastic queue has. */
+export class ElasticMembers {
+    #view;
+    #path;
+    #tones = new Tones();
+    #queue = null;
+    #marked = null;
+    #figure = h("div", { class: "figure" });
+    #members = h("div");
+    #handOvers = h("div");
+    #lines = h("div");
+    #cards;
+    banner = h("div", { class: "banners" });
+    element = h("div", { class: "elastic" });
+
+    constructor(view, vhost, name) {
+        this.#view = view;
+        this.#path = ["queues", vhost, name, "members"];
+        const tester = new KeyTester(view, this.#path, found => this.#location(found), found => this.#mark(found?.owner ? keyOfMember(found.owner) : null));
+        this.#cards = [
+            h("div", { class: "members" }, card("Shares of the keys", this.#figure), card("Members", this.#members)),
+            card("Hand-overs that wait", this.#handOvers),
+            h("div", { class: "columns" }, card("Longest lines", this.#lines), card("Where does a key go?", tester.element)),
+        ];
+    }
+
+    /** Shows the members as they are now, or nothing if the queue is not elastic or is down. */
+    async update(isAvailable) {
+        this.#queue = isAvailable ? await this.#fetch() : null;
+        if (this.#queue === null) {
+            this.element.replaceChildren();
+            this.banner.replaceChildren();
+            return;
+        }
+        if (!this.element.hasChildNodes()) {
+            this.element.append(...this.#cards);
+        }
+        patch(this.banner, skewWarning(this.#queue));
+        this.#drawMembers();
+        this.#drawFigure();
+        this.#drawBuckets();
+    }
+
+    async #fetch() {
+        try {
+            return await this.#view.get(this.#path);
+        } catch (error) {
+            if (error.status === UNAVAILABLE) {
+                return null; // The queue is between two leaders; the rest of its page still applies.
+            }
+            throw error;
+        }
+    }
+
+    #mark(key) {
+        this.#marked = key;
+        if (this.#queue !== null) {
+            this.#drawFigure();
+        }
+    }
+
+    #name(id) {
+        return id === null ? "–" : [swatch(this.#tones.of(keyOfMember(id))), h("bdi", null, id)];
+    }
+
+    #drawFigure() {
+        const ring = asRing(this.#queue);
+        patch(
+            this.#figure,
+            ringFigure({
+                ring,
+                tones: this.#tones,
+                planned: null,
+                marked: this.#marked,
+                mark: key => this.#mark(key),
+                located: null,
+                summary: [count(ring.destinations.length), ring.destinations.length === 1 ? "member" : "members", counted(this.#queue.bucket_count, "bucket")],
+            }),
+            h("p", { class: "muted" }, `The key is the ${this.#queue.hash_on}.`),
+        );
+    }
+
+    #drawMembers() {
+        const { members, weights } = this.#queue;
+        const columns = [
+            { title: "Member", cell: member => this.#name(member.id) },
+            { title: "State", cell: member => badge(member.state, STATES[member.state]) },
+            {
+                title: "Weight",
+                numeric: true,
+                minor: true,
+                cell: member => [count(member.weight), Object.hasOwn(weights, member.id) && h("small", null, " (operator)")],
+            },
+            { title: "Keys", numeric: true, cell: member => percent(member.share) },
+            { title: "Ready", numeric: true, cell: member => count(member.messages_ready) },
+            { title: "Unacked", numeric: true, minor: true, cell: member => count(member.messages_unacknowledged) },
+            { title: "Oldest", numeric: true, minor: true, cell: member => duration(member.oldest_milliseconds) },
+        ];
+        patch(
+            this.#members,
+            table({ caption: "Members", columns, rows: members.slice(0, MOST_ROWS), empty: "No consumers. Messages wait until one subscribes." }),
+            members.length > MOST_ROWS && h("p", { class: "muted" }, `${count(members.length - MOST_ROWS)} more are listed by “jumpmq queues members”.`),
+        );
+    }
+
+    #drawBuckets() {
+        const { hand_overs, buckets_waiting, longest_lines } = this.#queue;
+        const bucket = { title: "Bucket", cell: row => String(row.bucket) };
+        const owner = { title: "Owner", cell: row => this.#name(row.owner) };
+        patch(
+            this.#handOvers,
+            buckets_waiting > 0 &&
+                h(
+                    "p",
+                    { class: "muted" },
+                    `Buckets that wait: ${count(buckets_waiting)}. A new owner starts when the holder has settled its deliveries.`,
+                    buckets_waiting > hand_overs.length && ` These ${hand_overs.length} have waited longest.`,
+                ),
+            table({
+                caption: "Hand-overs that wait",
+                columns: [
+                    bucket,
+                    { title: "Holder", cell: row => this.#name(row.holder) },
+                    owner,
+                    { title: "Waited", numeric: true, cell: row => duration(row.waited_milliseconds) },
+                ],
+                rows: hand_overs,
+                key: row => row.bucket,
+            }),
+        );
+        patch(
+            this.#lines,
+            table({
+                caption: "Longest lines",
+                columns: [bucket, owner, { title: "Ready", numeric: true, cell: row => count(row.messages_ready) }],
+                rows: longest_lines,
+                key: row => row.bucket,
+                empty: "No messages are ready.",
+            }),
+        );
+    }
+
+    #location(found) {
+        return facts([
+            ["Key", h("code", null, found.key)],
+            ["Bucket", h("b", { class: "bucket" }, String(found.bucket))],
+            ["Owner", this.#name(found.owner)],
+            ["Holder", this.#name(found.holder)],
+            ["Ready in its bucket", count(found.messages_ready)],
+        ]);
+    }
+}
