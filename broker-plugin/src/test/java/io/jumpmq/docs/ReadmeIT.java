@@ -37,7 +37,7 @@ class ReadmeIT {
     private static final Pattern MEASURED = Pattern.compile("\\./jumpmq (server|perf|demo|uniformity) .*");
 
     /** A command, and the lines that are shown below it. */
-    private record Example(String command, List<String> shown) {
+    record Example(String command, List<String> shown) {
         boolean isServer() {
             return command.startsWith("./jumpmq server");
         }
@@ -51,7 +51,7 @@ class ReadmeIT {
     private final int https = Ports.free();
     private @Nullable Process server;
 
-    private static List<Example> examples(String page) throws IOException {
+    static List<Example> examples(String page) throws IOException {
         List<Example> all = new ArrayList<>();
         boolean within = false;
         for (String line : Files.readAllLines(ROOT.resolve(page))) {
@@ -160,7 +160,7 @@ class ReadmeIT {
     }
 
     /** Lines that are shown follow each other in what was printed, but where three dots stand. */
-    private static void compare(Example example, List<String> printed) {
+    static void compare(Example example, List<String> printed) {
         // What is typed behind a question is not printed, nor is the end of its line.
         String text = String.join("\n", example.shown()).strip().replace("[y/N] y\n", "[y/N] ");
         if (text.isEmpty()) {

@@ -156,7 +156,8 @@ class ElasticApiTest {
     @Test
     void usersTextCannotWriteToTheTerminal() {
         String other = "queues/%2f/" + queue + "-odd";
-        api.put(other, "{\"arguments\":{\"x-elastic\":true,\"x-hash-header\":\"h\\u001b[2J\"}}").expect(201);
+        api.put(other, "{\"arguments\":{\"x-elastic\":true,\"x-hash-header\":\"h\\u001b[2J\"}}")
+                .expect(201);
         assertThat(run(0, "members QUEUE-odd").out()).contains("header h\uFFFD[2J", "No members.");
         assertThat(run(0, "locate QUEUE-odd a\tb").out()).matches("a\uFFFDb\t\\d+\t\t\t0\n");
         api.delete(other).expect(204);

@@ -1,0 +1,68 @@
+package io.jumpmq.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.CancelCallback;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.DeliverCallback;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.cli.CommandLineRun;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Runs the examples of the page on elastic queues. Unlike those of {@link ReadmeIT}, its commands need consumers. */
+class ElasticPageTest {
+    private static final String PAGE = "docs/elastic-queues.md";
+    private static final Pattern WORD = Pattern.compile("'([^']*)'|\\S+");
+
+    private static void consume(Channel channel, String id, DeliverCallback onDelivery, CancelCallback onCancel)
+            throws Exception {
+        channel.queueDeclare("orders", true, false, false, Map.of("x-elastic", true, "x-hash-header", "customer"));
+        channel.basicConsume("orders", false, Map.of("x-member-id", id), onDelivery, onCancel);
+    }
+
+    @Test
+    void thePagesJavaIsTheOneThatRunsHere() throws Exception {
+        List<String> shown = Files.readAllLines(Path.of("..", PAGE)).stream()
+                .filter(line -> line.startsWith("channel."))
+                .toList();
+        assertThat(shown).isNotEmpty();
+        assertThat(Path.of("src/test/java/io/jumpmq/docs/ElasticPageTest.java"))
+                .content()
+                .contains(shown);
+    }
+
+    @Test
+    void everyCommandPrintsWhatThePageShows() throws Exception {
+        try (JumpMq broker =
+                JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
+            ConnectionFactory factory = new ConnectionFactory();
+            factory.setUri(broker.uri());
+            try (Connection connection = factory.newConnection()) {
+                for (int i = 0; i < 3; i++) {
+                    consume(connection.createChannel(), "worker-" + i, (tag, delivery) -> {}, tag -> {});
+                }
+                assertThat(ReadmeIT.examples(PAGE)).hasSizeGreaterThan(4).allSatisfy(example -> run(example, broker));
+            }
+        }
+    }
+
+    private static void run(ReadmeIT.Example example, JumpMq broker) {
+        Stream<String> words = WORD.matcher(example.command())
+                .results()
+                .skip(1)
+                .map(word -> word.group(1) == null ? word.group() : word.group(1));
+        CommandLineRun run = CommandLineRun.of(
+                Stream.concat(words, Stream.of("--uri", "http://127.0.0.1:" + broker.managementPort()))
+                        .toArray(String[]::new));
+        assertThat(run.code()).as(run.err()).isZero();
+        ReadmeIT.compare(example, run.out().lines().map(String::strip).toList());
+    }
+}
