@@ -138,7 +138,7 @@ final class NodeProcess {
     /** Waits until clients are let in. */
     NodeProcess awaitReady() {
         await(name + " is ready", () -> {
-            assertThat(isAlive()).as("%s has ended: %s", name, log()).isTrue();
+            assertThat(isAlive()).as(() -> name + " has ended: " + log()).isTrue();
             return status("GET", "whoami", null) == 200;
         });
         return this;
