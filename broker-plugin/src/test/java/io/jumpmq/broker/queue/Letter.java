@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Spells out messages for tests: a body, and the properties that a queue acts on. */
 final class Letter {
     private final String body;
+    private String key = "key";
     private boolean persistent;
     private int priority = -1;
     private @Nullable String expiration;
@@ -22,6 +23,11 @@ final class Letter {
 
     static Letter of(String body) {
         return new Letter(body);
+    }
+
+    Letter key(String routingKey) {
+        key = routingKey;
+        return this;
     }
 
     Letter persistent() {
@@ -46,7 +52,7 @@ final class Letter {
     }
 
     Message message() {
-        return new Message("", "key".getBytes(UTF_8), BasicFormat.INSTANCE.header(properties()), body.getBytes(UTF_8));
+        return new Message("", key.getBytes(UTF_8), BasicFormat.INSTANCE.header(properties()), body.getBytes(UTF_8));
     }
 
     private byte[] properties() {

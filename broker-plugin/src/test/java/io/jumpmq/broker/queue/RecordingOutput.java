@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.elastic.ElasticEvent;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -10,7 +11,9 @@ final class RecordingOutput implements QueueOutput {
 
     final List<QueueEntry> deadEntries = new ArrayList<>();
     final List<UnusedReason> unused = new ArrayList<>();
+    final List<ElasticEvent> events = new ArrayList<>();
 
+    long keepBytes = Long.MAX_VALUE;
     int defaultDeliveryLimit = Integer.MAX_VALUE;
     boolean hasCredit = true;
     boolean hasMemory = true;
@@ -23,6 +26,16 @@ final class RecordingOutput implements QueueOutput {
     @Override
     public boolean reserve(long bytes, long outstandingBytes) {
         return hasMemory || outstandingBytes == 0;
+    }
+
+    @Override
+    public long keepBytes() {
+        return keepBytes;
+    }
+
+    @Override
+    public void report(ElasticEvent event) {
+        events.add(event);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.elastic.ElasticSettings;
 import io.jumpmq.broker.queue.QueueSettings.Overflow;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -20,6 +21,7 @@ final class Rules {
     private int maxPriority;
     private OptionalInt deliveryLimit = OptionalInt.empty();
     private boolean singleActiveConsumer;
+    private @Nullable ElasticSettings elastic;
 
     static Rules plain() {
         return new Rules();
@@ -101,6 +103,11 @@ final class Rules {
         return this;
     }
 
+    Rules elastic(ElasticSettings settings) {
+        elastic = settings;
+        return this;
+    }
+
     QueueSettings settings() {
         return new QueueSettings(
                 quorum,
@@ -117,6 +124,7 @@ final class Rules {
                 maxPriority,
                 deliveryLimit,
                 singleActiveConsumer,
-                OptionalLong.empty());
+                OptionalLong.empty(),
+                elastic);
     }
 }

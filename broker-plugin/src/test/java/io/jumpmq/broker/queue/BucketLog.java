@@ -1,0 +1,138 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.LogListener.Loaded;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** An elastic queue's log in memory. A load sees the log as it is at the call, and is answered when the test says so. */
+final class BucketLog implements MessageLog {
+    final TreeMap<Long, Stored> kept = new TreeMap<>();
+    final ArrayDeque<Loaded> answers = new ArrayDeque<>();
+
+    /** What it keeps and cannot read. */
+    final Set<Long> damaged = new HashSet<>();
+
+    boolean stopsAtDamage;
+
+    /** A load ends after so many messages, as if they were large. */
+    int maxMessages = Integer.MAX_VALUE;
+
+    byte[] table;
+    int tablesSaved;
+    int messagesRead;
+    int loadCount;
+
+    @Override
+    public boolean append(QueueEntry entry, boolean persistent) {
+        kept.put(entry.position(), entry.stored(persistent));
+        return true;
+    }
+
+    @Override
+    public void delete(long position) {
+        kept.remove(position);
+    }
+
+    @Override
+    public void deleteAll(long first, long last) {
+        kept.subMap(first, true, last, true).clear();
+    }
+
+    @Override
+    public void returned(QueueEntry entry) {
+        kept.computeIfPresent(entry.position(), (position, old) -> entry.stored(old.persistent()));
+    }
+
+    @Override
+    public void annotated(QueueEntry entry, boolean persistent) {
+        returned(entry);
+    }
+
+    @Override
+    public void died(QueueEntry entry, DeathReason reason) {
+        returned(entry);
+    }
+
+    @Override
+    public void deleteQueue() {
+        kept.clear();
+        table = null;
+    }
+
+    @Override
+    public boolean loads() {
+        return true;
+    }
+
+    @Override
+    public void load(long[] positions, int maxBytes, int ticket) {
+        List<Stored> messages = new ArrayList<>();
+        List<LogListener.Unreadable> unreadable = new ArrayList<>();
+        long bytes = 0;
+        for (long position : positions) {
+            Stored stored = kept.get(position);
+            if (stored == null) {
+                continue;
+            }
+            bytes += stored.message().bodyBytes();
+            int count = messages.size() + unreadable.size();
+            if (count > 0 && (bytes > maxBytes || count == maxMessages)) {
+                break;
+            } else if (damaged.contains(position)) {
+                unreadable.add(new LogListener.Unreadable(position, stored.message().bodyBytes(), false));
+            } else {
+                messages.add(stored);
+            }
+        }
+        messages.sort(Comparator.comparingLong(Stored::position));
+        messagesRead += messages.size();
+        loadCount++;
+        answers.add(new Loaded(ticket, messages, unreadable, stopsAtDamage && !unreadable.isEmpty()));
+    }
+
+    @Override
+    public void saveTable(byte[] saved) {
+        table = saved;
+        tablesSaved++;
+    }
+
+    /** What the next leader finds. */
+    LogListener.Recovered recovered(long seen) {
+        List<Stored> all = List.copyOf(kept.values());
+        List<Stored> persistent = all.stream().filter(Stored::persistent).toList();
+        return new LogListener.Recovered(
+                all.isEmpty() ? -1 : kept.firstKey(),
+                all.isEmpty() ? -1 : kept.lastKey(),
+                seen,
+                List.of(),
+                List.of(new LogListener.Group(0, all.size(), bytes(all), persistent.size(), bytes(persistent))),
+                visitor -> all.forEach(stored -> visitor.visit(stored.position(), stored.bucket())),
+                table);
+    }
+
+    private static long bytes(List<Stored> messages) {
+        return messages.stream().mapToLong(one -> one.message().bodyBytes()).sum();
+    }
+
+    @Override
+    public void load(long from, Priorities priorities, int maxCount, int maxBytes, int ticket) {
+        throw new AssertionError("an elastic queue loads by position");
+    }
+
+    @Override
+    public void read(long from, int maxCount, int maxBytes, Receiver<Loaded> receiver) {
+        throw new AssertionError("no origin resumes");
+    }
+
+    @Override
+    public void whenSafe(Runnable action) {
+        throw new AssertionError("the queue has no replicas");
+    }
+}

@@ -1,0 +1,288 @@
+package io.jumpmq.broker.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.elastic.ElasticSettings;
+import io.jumpmq.broker.elastic.ElasticSnapshot;
+import io.jumpmq.ring.Assignment;
+import io.jumpmq.ring.hash.ElasticHash;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** A naive elastic queue, with one list of ready messages for each key. It judges what the real one does by these invariants:
+ *
+ * <ol>
+ *   <li>A bucket's unsettled deliveries have one holder, and never exceed the bucket prefetch.
+ *   <li>Each delivery is the oldest ready message of its bucket.
+ *   <li>With a bucket prefetch of 1 and no crash, a key's messages are acknowledged in order.
+ *   <li>No member with capacity has a deliverable bucket, unless a load is in flight or memory is exhausted.
+ *   <li>Each member owns its exact share, to within one bucket.
+ *   <li>Without remembered members, a change moves the minimum. Named members that only leave and return get their buckets back.
+ *   <li>A preview equals the change that follows it.
+ *   <li>Nothing is lost, and the queue empties when consumers keep acknowledging.
+ * </ol>
+ */
+final class ElasticModel {
+    /** A published message. */
+    static final class Item {
+        final int key;
+        final long position;
+        final long expiresAtMillis;
+        boolean wasDelivered;
+
+        Item(int key, long position, long expiresAtMillis) {
+            this.key = key;
+            this.position = position;
+            this.expiresAtMillis = expiresAtMillis;
+        }
+    }
+
+    /** An unsettled delivery. The consumer is null if it was fetched. */
+    record Unsettled(Item item, Delivery delivery, QueueConsumer consumer) {
+        boolean holdsBucketOnly() {
+            return Resumed.holdsBucketOnly(delivery.attempt());
+        }
+    }
+
+    final List<Unsettled> unsettled = new ArrayList<>();
+
+    /** In the order in which they subscribed. */
+    final List<QueueConsumer> consumers = new ArrayList<>();
+
+    private final List<TreeMap<Long, Item>> readyByKey = new ArrayList<>();
+    private final int[] bucketOfKey;
+    private final long[] lastAcknowledged;
+
+    /** By bucket, the highest position handed out since it had no unsettled delivery. */
+    private final long[] highestOut;
+
+    /** The members in their grace period, with the time at which they lost their last consumer. */
+    private final Map<String, Long> disconnectedAt = new HashMap<>();
+
+    ElasticSettings settings;
+    boolean promisesOrder;
+
+    /** Whether a new leader may have marked messages as redelivered that never were. */
+    boolean hasRestarted;
+
+    ElasticModel(ElasticSettings settings, int keys) {
+        this.settings = settings;
+        this.promisesOrder = settings.bucketPrefetch() == 1;
+        this.bucketOfKey = new int[keys];
+        this.lastAcknowledged = new long[keys];
+        this.highestOut = new long[settings.buckets()];
+        Arrays.fill(lastAcknowledged, -1);
+        for (int key = 0; key < keys; key++) {
+            readyByKey.add(new TreeMap<>());
+            bucketOfKey[key] = ElasticHash.bucket(keyName(key).getBytes(UTF_8), settings.buckets());
+        }
+    }
+
+    static String keyName(int key) {
+        return "k" + key;
+    }
+
+    static void require(boolean holds, String rule, Object about) {
+        if (!holds) {
+            throw new AssertionError(rule + ": " + about);
+        }
+    }
+
+    int bucketOf(Item item) {
+        return bucketOfKey[item.key];
+    }
+
+    // Messages.
+
+    void addReady(Item item) {
+        readyByKey.get(item.key).put(item.position, item);
+    }
+
+    /** Null if it is not ready. */
+    Item removeReady(long position) {
+        for (TreeMap<Long, Item> list : readyByKey) {
+            Item item = list.remove(position);
+            if (item != null) {
+                return item;
+            }
+        }
+        return null;
+    }
+
+    List<Item> ready() {
+        return readyByKey.stream().flatMap(list -> list.values().stream()).toList();
+    }
+
+    int readyCount() {
+        return readyByKey.stream().mapToInt(TreeMap::size).sum();
+    }
+
+    /** The lowest ready position of a bucket, or of all with -1. */
+    long oldest(int bucket) {
+        long oldest = Long.MAX_VALUE;
+        for (int key = 0; key < bucketOfKey.length; key++) {
+            if ((bucket < 0 || bucketOfKey[key] == bucket) && !readyByKey.get(key).isEmpty()) {
+                oldest = Math.min(oldest, readyByKey.get(key).firstKey());
+            }
+        }
+        return oldest;
+    }
+
+    /** Whether a bucket's holder lets a consumer have the message at this position. A get is the consumer null. */
+    private boolean isOpen(int bucket, QueueConsumer consumer, long position) {
+        int count = 0;
+        for (Unsettled one : unsettled) {
+            if (bucketOf(one.item) == bucket) {
+                count++;
+                if (consumer == null || one.consumer != consumer) {
+                    return false;
+                }
+            }
+        }
+        int limit = settings.bucketPrefetch();
+        return count == 0 || ((limit == 0 || count < limit) && position > highestOut[bucket]);
+    }
+
+    /** The position that a get must return; {@link Long#MAX_VALUE} if there is none. */
+    long nextToFetch() {
+        long next = Long.MAX_VALUE;
+        for (int bucket = 0; bucket < settings.buckets(); bucket++) {
+            next = isOpen(bucket, null, 0) ? Math.min(next, oldest(bucket)) : next;
+        }
+        return next;
+    }
+
+    void delivered(QueueConsumer consumer, Delivery delivery, long nowMillis) {
+        require(delivery.position() == oldest(delivery.bucket()), "2: not the oldest of its bucket", delivery);
+        require(isOpen(delivery.bucket(), consumer, delivery.position()), "1: the bucket is held", delivery);
+        Item item = removeReady(delivery.position());
+        require(item.expiresAtMillis > nowMillis, "delivered although expired", delivery);
+        require(
+                item.wasDelivered ? delivery.redelivered() : hasRestarted || !delivery.redelivered(),
+                "wrong redelivered flag",
+                delivery);
+        item.wasDelivered = true;
+        if (delivery.attempt() == 0) {
+            acknowledged(item);
+        } else {
+            hold(new Unsettled(item, delivery, consumer));
+        }
+    }
+
+    void hold(Unsettled added) {
+        int bucket = bucketOf(added.item);
+        highestOut[bucket] = Math.max(isOpen(bucket, null, 0) ? -1 : highestOut[bucket], added.item.position);
+        unsettled.add(added);
+    }
+
+    void settled(Unsettled one, Settlement how) {
+        if (how == Settlement.DEFER) {
+            return;
+        }
+        unsettled.remove(one);
+        if (one.holdsBucketOnly()) {
+            return;
+        } else if (how == Settlement.ACK) {
+            acknowledged(one.item);
+        } else {
+            addReady(one.item); // A rejected one leaves again as a dead letter.
+        }
+    }
+
+    private void acknowledged(Item item) {
+        require(!promisesOrder || item.position > lastAcknowledged[item.key], "3: out of order", item.position);
+        lastAcknowledged[item.key] = item.position;
+    }
+
+    // Members.
+
+    static String idOf(QueueConsumer consumer) {
+        String id = consumer.options().id();
+        return id != null ? id : "amq.member-" + Long.toHexString(consumer.options().token());
+    }
+
+    Map<String, QueueConsumer> activeConsumers() {
+        Map<String, QueueConsumer> active = new HashMap<>();
+        for (QueueConsumer consumer : consumers) {
+            active.merge(idOf(consumer), consumer, (old, next) -> next.priority() > old.priority() ? next : old);
+        }
+        return active;
+    }
+
+    /** A new leader gives each member of its table a whole grace period. */
+    void restartGracePeriods() {
+        disconnectedAt.clear();
+    }
+
+    /** Checks who is present after a call, and the shares. */
+    void checkMembers(Assignment before, Assignment after, long nowMillis) {
+        Map<String, QueueConsumer> active = activeConsumers();
+        disconnectedAt.keySet().removeAll(active.keySet());
+        int present = active.size();
+        for (Assignment.Member member : before.members()) {
+            if (member.present() && !active.containsKey(member.id())) {
+                long since = disconnectedAt.computeIfAbsent(member.id(), id -> nowMillis);
+                boolean inGrace = member.named() && nowMillis < since + settings.graceMillis();
+                Assignment.Member now = after.member(member.id());
+                require(inGrace == (now != null && now.present()), "wrong grace period", member);
+                present += inGrace ? 1 : 0;
+            }
+        }
+        long total = 0;
+        for (Assignment.Member member : after.members()) {
+            total += member.present() ? member.weight() : 0;
+            present -= member.present() ? 1 : 0;
+            require(member.present() || nowMillis < member.leftAtMillis() + settings.ttlMillis(), "remembered too long", member);
+        }
+        require(present == 0, "wrong members", after.members());
+        active.forEach((id, consumer) -> require(
+                after.member(id).weight() == settings.operatorWeights().getOrDefault(id, consumer.options().weight()),
+                "wrong weight",
+                id));
+        int least = 0;
+        for (Assignment.Member member : after.members()) {
+            double share = member.present() ? (double) settings.buckets() * member.weight() / total : 0;
+            require(Math.abs(after.bucketsOf(member.id()) - share) < 1, "5: not its share", member);
+            least += Math.max(0, after.bucketsOf(member.id()) - before.bucketsOf(member.id()));
+        }
+        if (total > 0 && remembersNone(before) && remembersNone(after)) {
+            require(after.forEachMove(before, (bucket, from, to) -> {}) == least, "6: moved too much", after);
+        }
+    }
+
+    static boolean remembersNone(Assignment assignment) {
+        return assignment.members().stream().allMatch(Assignment.Member::present);
+    }
+
+    /** Checks that no consumer waits for nothing. */
+    void checkBusy(Assignment assignment) {
+        Map<String, QueueConsumer> active = activeConsumers();
+        for (int bucket = 0; bucket < settings.buckets(); bucket++) {
+            QueueConsumer consumer = active.get(assignment.ownerOf(bucket));
+            if (consumer != null && consumer.hasRoom()) {
+                long oldest = oldest(bucket);
+                require(oldest == Long.MAX_VALUE || !isOpen(bucket, consumer, oldest), "4: not delivered", oldest);
+            }
+        }
+    }
+
+    /** Checks what operators see. */
+    void checkSnapshot(ElasticSnapshot snapshot) {
+        int[] ready = new int[settings.buckets()];
+        int[] out = new int[settings.buckets()];
+        ready().forEach(item -> ready[bucketOf(item)]++);
+        unsettled.forEach(one -> out[bucketOf(one.item)]++);
+        Map<String, Integer> readyByOwner = new HashMap<>();
+        for (ElasticSnapshot.Bucket bucket : snapshot.buckets()) {
+            require(bucket.ready() == ready[bucket.number()] && bucket.unsettled() == out[bucket.number()], "wrong counts", bucket);
+            readyByOwner.merge(bucket.owner(), bucket.ready(), Integer::sum);
+        }
+        for (ElasticSnapshot.Member member : snapshot.members()) {
+            require(member.ready() == readyByOwner.getOrDefault(member.id(), 0), "wrong backlog", member);
+        }
+    }
+}

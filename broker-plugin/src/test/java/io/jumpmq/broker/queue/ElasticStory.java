@@ -1,0 +1,509 @@
+package io.jumpmq.broker.queue;
+
+import static io.jumpmq.broker.queue.ElasticModel.idOf;
+import static io.jumpmq.broker.queue.ElasticModel.require;
+
+import io.jumpmq.broker.elastic.ElasticSettings;
+import io.jumpmq.broker.elastic.ElasticSnapshot;
+import io.jumpmq.broker.elastic.MemberOptions;
+import io.jumpmq.broker.queue.ElasticModel.Item;
+import io.jumpmq.broker.queue.ElasticModel.Unsettled;
+import io.jumpmq.ring.Assignment;
+import io.jumpmq.simulation.Story;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+
+/** Random publishers, consumers, operators and leaders act on one elastic queue, and {@link ElasticModel} judges each step. */
+final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput {
+    static final String MEMBERSHIP = "membership events";
+
+    private static final int STEPS = 1_000;
+    private static final int MAX_CONSUMERS = 8;
+    private static final int NAMES = 6;
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private final int keys = 1 + random.nextInt(40);
+    private final int namedPercent = oneOf(0, 50, 100);
+    private final boolean isQuorum = random.nextBoolean();
+    private final long maxLength = oneOf(5, 40, 1_000_000, 1_000_000);
+    private final int expiringPercent = oneOf(0, 0, 10, 100);
+    private final Rules rules = (isQuorum ? Rules.plain().quorum() : Rules.plain().durable()).deadLettering().maxLength(maxLength).deliveryLimit(oneOf(2, 1_000));
+    private final ElasticModel model = new ElasticModel(
+            new ElasticSettings(oneOf(16, 17, 32), null, null, oneOf(0, 1, 1, 1, 3), oneOf(0, 0, 300), oneOf(0, 500, 3_600_000), Map.of()),
+            keys);
+    private final BucketLog log = new BucketLog();
+    private final List<QueueEntry> deadLetters = new ArrayList<>();
+
+    /** The consumers that got a message in the current call, by bucket. */
+    private final Map<Integer, QueueConsumer> receivers = new HashMap<>();
+
+    /** The last message that was acknowledged, as the log had it. A crash may undo that. */
+    private LogListener.Stored lastAcknowledged;
+
+    private Item lastAcknowledgedItem;
+    private MessageQueue queue;
+    private Assignment assignment = Assignment.empty(model.settings.buckets());
+    private long now = QueueUnderTest.START;
+    private long keepBytes = oneOf(0, 40, 400, Integer.MAX_VALUE);
+    private boolean hasMemory = true;
+    private int lastToken;
+
+    ElasticStory(long seed) {
+        super(seed);
+        queue = new MessageQueue("q", rules.elastic(model.settings).settings(), this, log, now);
+    }
+
+    private int oneOf(int... values) {
+        return values[random.nextInt(values.length)];
+    }
+
+    private <T> T oneOf(List<T> values) {
+        return values.get(random.nextInt(values.size()));
+    }
+
+    private boolean percent(int chance) {
+        return random.nextInt(100) < chance;
+    }
+
+    @Override
+    protected String describe() {
+        return queue.settings() + ", keeps " + keepBytes + " bytes";
+    }
+
+    @Override
+    protected void run() {
+        for (int step = 0; step < STEPS; step++) {
+            step(random.nextInt(100));
+        }
+        drain();
+    }
+
+    private void step(int choice) {
+        if (choice < 26) {
+            publish();
+        } else if (choice < 48) {
+            settle();
+        } else if (choice < 60) {
+            answerLoad();
+        } else if (choice < 70 && model.consumers.size() < MAX_CONSUMERS) {
+            join();
+        } else if (choice < 79) {
+            leave();
+        } else if (choice < 82) {
+            changeSettings();
+        } else if (choice < 83) {
+            restartMembers();
+        } else if (choice < 88) {
+            giveCapacity();
+        } else if (choice < 91) {
+            get();
+        } else if (choice < 96) {
+            passTime(random.nextInt(200));
+        } else if (choice < 98) {
+            changeMemory();
+        } else if (choice < 99) {
+            changeLeader();
+        } else if (percent(20)) {
+            purge();
+        }
+    }
+
+    // What the queue calls.
+
+    @Override
+    public void deliver(QueueConsumer consumer, Delivery delivery) {
+        trace("  " + consumer.tag() + " gets " + delivery.position() + " of bucket " + delivery.bucket());
+        model.delivered(consumer, delivery, now);
+        receivers.put(delivery.bucket(), consumer);
+        counts.add("deliveries");
+    }
+
+    @Override
+    public void deadLetter(QueueEntry entry, DeathReason reason) {
+        long position = entry.position();
+        trace("  " + position + " dies: " + reason);
+        boolean isExcess = position == model.oldest(-1) && model.readyCount() > maxLength;
+        Item item = model.removeReady(position);
+        require(item != null, "a message died that was not ready", position);
+        require(reason != DeathReason.EXPIRED || item.expiresAtMillis <= now, "expired early", position);
+        require(reason != DeathReason.MAXLEN || isExcess, "dropped without need", position);
+        deadLetters.add(entry);
+        counts.add(reason.text());
+    }
+
+    @Override
+    public boolean reserve(long bytes, long outstandingBytes) {
+        return hasMemory || outstandingBytes == 0;
+    }
+
+    @Override
+    public long keepBytes() {
+        return keepBytes;
+    }
+
+    @Override
+    public void cancelled(QueueConsumer consumer) {
+        throw new AssertionError("the queue is not deleted");
+    }
+
+    @Override
+    public void unused(UnusedReason reason) {
+        throw new AssertionError("the queue does not expire");
+    }
+
+    @Override
+    public void wantsCredit(QueueConsumer consumer) {
+        // Credit comes at random.
+    }
+
+    @Override
+    public void creditReturned(QueueConsumer consumer, int count) {
+        counts.add("drains");
+    }
+
+    /** Does what the queue's runtime does after each call, and checks the invariants that hold between calls. */
+    private void afterCall(String step) {
+        trace(step);
+        deadLetters.forEach(queue::deadLettered);
+        deadLetters.clear();
+        queue.pageOut(keepBytes);
+        ElasticSnapshot snapshot = snapshot();
+        Assignment before = assignment;
+        assignment = snapshot.assignment();
+        model.checkMembers(before, assignment, now);
+        Map<String, QueueConsumer> active = model.activeConsumers();
+        receivers.forEach((bucket, consumer) -> require(active.get(assignment.ownerOf(bucket)) == consumer, "delivered to another than the owner", bucket));
+        receivers.clear();
+        require(queue.ready() == model.readyCount(), "8: wrong number of ready messages", queue.ready());
+        require(queue.nextDeadline() > now, "a deadline has passed", queue.nextDeadline());
+        if (log.answers.isEmpty() && hasMemory) {
+            model.checkBusy(assignment);
+            require(queue.ready() <= maxLength, "over the length limit", queue.ready());
+        }
+        if (assignment != before) {
+            model.checkSnapshot(snapshot);
+            counts.add("hand-overs that wait", snapshot.figures().bucketsWaiting());
+        }
+    }
+
+    private ElasticSnapshot snapshot() {
+        return queue.statistics().snapshot(now);
+    }
+
+    // Messages.
+
+    private void publish() {
+        int key = random.nextInt(percent(30) ? 1 : keys);
+        Letter letter = Letter.of("x".repeat(1 + random.nextInt(20))).key(ElasticModel.keyName(key)).priority(random.nextInt(10));
+        long expiry = percent(expiringPercent) ? now + 1 + random.nextInt(400) : NEVER;
+        letter = expiry == NEVER ? letter : letter.expiration(Long.toString(expiry - now));
+        Item item = new Item(key, queue.nextPosition(), expiry);
+        model.addReady(item);
+        queue.publish((percent(70) ? letter.persistent() : letter).message(), null, now);
+        afterCall("published " + item.position + " to bucket " + model.bucketOf(item));
+    }
+
+    private void settle() {
+        if (model.unsettled.isEmpty()) {
+            return;
+        }
+        Unsettled chosen = oneOf(model.unsettled);
+        Settlement how = percent(70) ? Settlement.ACK : oneOf(List.of(Settlement.values()));
+        settle(how, how != Settlement.ACK && percent(30) ? heldBy(one -> one.consumer() == chosen.consumer()) : List.of(chosen));
+    }
+
+    private List<Unsettled> heldBy(Predicate<Unsettled> which) {
+        return model.unsettled.stream().filter(which).toList();
+    }
+
+    /** The queue delivers after each rejection, but after all requeues. */
+    private void settle(Settlement how, List<Unsettled> settled) {
+        List<Unsettled> some = how == Settlement.REJECT ? settled.subList(0, 1) : settled;
+        if (how == Settlement.ACK && !some.get(0).holdsBucketOnly()) {
+            lastAcknowledgedItem = some.get(0).item();
+            lastAcknowledged = log.kept.get(lastAcknowledgedItem.position);
+        }
+        queue.settle(how, settleInModel(how, some), now);
+        afterCall(how + " of " + some.stream().map(one -> one.item().position).toList());
+    }
+
+    private List<Delivery> settleInModel(Settlement how, List<Unsettled> settled) {
+        settled.forEach(one -> model.settled(one, how));
+        return settled.stream().map(Unsettled::delivery).toList();
+    }
+
+    private void get() {
+        if (!queue.awaitsLoad(true, now)) {
+            long expected = model.nextToFetch();
+            Delivery fetched = fetch(expected);
+            require(expected == (fetched == null ? NEVER : fetched.position()), "fetched another than the oldest", fetched);
+        }
+        afterCall("get");
+    }
+
+    /** The queue may deliver the next message of the bucket before it returns the fetched one, so the model goes first. */
+    private Delivery fetch(long expected) {
+        Item item = model.removeReady(expected);
+        Unsettled standIn = new Unsettled(item, null, null);
+        if (item != null) {
+            model.hold(standIn);
+        }
+        Delivery fetched = queue.get(false, now);
+        if (item != null && fetched != null) {
+            item.wasDelivered = true;
+            model.unsettled.set(model.unsettled.indexOf(standIn), new Unsettled(item, fetched, null));
+            counts.add("gets");
+        }
+        return fetched;
+    }
+
+    private void purge() {
+        List<Item> ready = model.ready();
+        ready.forEach(item -> model.removeReady(item.position));
+        require(queue.purge() == ready.size(), "purged another number", ready.size());
+        afterCall("purged");
+    }
+
+    private void answerLoad() {
+        if (!log.answers.isEmpty()) {
+            queue.loaded(log.answers.remove(), now);
+            counts.add("loads");
+            afterCall("loaded");
+        }
+    }
+
+    private void passTime(long millis) {
+        long end = now + millis;
+        while (queue.nextDeadline() <= end) {
+            now = queue.nextDeadline();
+            queue.tick(now);
+            afterCall("ticked at " + now);
+        }
+        now = end;
+        if (log.answers.isEmpty() && hasMemory && model.readyCount() > 0) {
+            long oldest = model.oldest(-1);
+            require(model.ready().stream().noneMatch(item -> item.position == oldest && item.expiresAtMillis <= now), "has not expired", oldest);
+        }
+    }
+
+    private void changeMemory() {
+        keepBytes = oneOf(0, 40, 400, 4_000, Integer.MAX_VALUE);
+        hasMemory = percent(80);
+        log.maxMessages = oneOf(1, 3, Integer.MAX_VALUE);
+        queue.tick(now);
+        afterCall("memory " + hasMemory + ", keeps " + keepBytes);
+    }
+
+    // Members.
+
+    private QueueConsumer consumer(String id, int weight, int priority) {
+        MemberOptions options = new MemberOptions(id, weight, ++lastToken);
+        return new QueueConsumer(this, new Subscription("c" + lastToken, percent(10), false, oneOf(0, 1, 2, 5), percent(20), priority, options));
+    }
+
+    private void join() {
+        QueueConsumer consumer = consumer(percent(namedPercent) ? "m" + random.nextInt(NAMES) : null, oneOf(1, 1, 2, 5, 100), oneOf(0, 0, 1));
+        boolean isPreviewed = consumer.options().id() == null && consumer.options().weight() == 1;
+        Assignment preview = isPreviewed ? snapshot().preview(1, List.of(), Map.of()).after() : null;
+        join(consumer);
+        if (isPreviewed) {
+            requireOwners(preview, idOf(consumer), "7: the join differs from its preview");
+        }
+    }
+
+    private void join(QueueConsumer consumer) {
+        model.consumers.add(consumer);
+        queue.add(consumer, now);
+        counts.add(MEMBERSHIP);
+        afterCall(consumer.tag() + " joined as " + consumer.options());
+    }
+
+    private void leave() {
+        if (model.consumers.isEmpty()) {
+            return;
+        }
+        QueueConsumer consumer = oneOf(model.consumers);
+        boolean movesNow = isAlone(consumer) && (consumer.options().id() == null || model.settings.graceMillis() == 0);
+        Assignment preview = movesNow ? snapshot().preview(0, List.of(idOf(consumer)), Map.of()).after() : null;
+        leave(consumer);
+        if (movesNow) {
+            requireOwners(preview, null, "7: the leave differs from its preview");
+        }
+    }
+
+    private boolean isAlone(QueueConsumer consumer) {
+        return model.consumers.stream().noneMatch(other -> other != consumer && idOf(other).equals(idOf(consumer)));
+    }
+
+    /** It cancels, or its channel closes, perhaps with deliveries still in flight. */
+    private void leave(QueueConsumer consumer) {
+        model.consumers.remove(consumer);
+        if (random.nextBoolean()) {
+            queue.remove(consumer, now);
+        } else {
+            List<Unsettled> returned = heldBy(one -> one.consumer() == consumer && percent(90));
+            queue.remove(List.of(consumer), settleInModel(Settlement.REQUEUE, returned), now);
+        }
+        counts.add(MEMBERSHIP);
+        afterCall(consumer.tag() + " left");
+    }
+
+    /** @param newcomer the id of the member that a preview calls {@code amq.new-1} */
+    private void requireOwners(Assignment expected, String newcomer, String rule) {
+        for (int bucket = 0; bucket < expected.bucketCount(); bucket++) {
+            String owner = expected.ownerOf(bucket);
+            require(Objects.equals("amq.new-1".equals(owner) ? newcomer : owner, assignment.ownerOf(bucket)), rule, bucket);
+        }
+        counts.add(rule.substring(0, 1).equals("7") ? "previews" : "tables compared");
+    }
+
+    /** A rolling restart: named members leave and return in any order. */
+    private void restartMembers() {
+        if (!ElasticModel.remembersNone(assignment) || model.settings.ttlMillis() == 0) {
+            return;
+        }
+        Assignment before = assignment;
+        List<QueueConsumer> toLeave = new ArrayList<>(model.consumers.stream().filter(consumer -> consumer.options().id() != null && isAlone(consumer)).toList());
+        List<QueueConsumer> toReturn = new ArrayList<>();
+        while (!toLeave.isEmpty() || !toReturn.isEmpty()) {
+            if (toReturn.isEmpty() || (!toLeave.isEmpty() && random.nextBoolean())) {
+                QueueConsumer leaving = toLeave.remove(random.nextInt(toLeave.size()));
+                leave(leaving);
+                toReturn.add(leaving);
+            } else {
+                MemberOptions options = toReturn.remove(random.nextInt(toReturn.size())).options();
+                join(consumer(options.id(), options.weight(), 0));
+            }
+        }
+        requireOwners(before, null, "6: a rolling restart has moved keys");
+    }
+
+    private void changeSettings() {
+        ElasticSettings old = model.settings;
+        Map<String, Integer> set = Map.of("m" + random.nextInt(NAMES), oneOf(1, 3, 10_000));
+        Map<String, Integer> weights = new HashMap<>(old.operatorWeights());
+        boolean isPreviewed = percent(80);
+        if (isPreviewed) {
+            weights.putAll(set);
+        } else {
+            weights.clear();
+        }
+        int prefetch = percent(3) ? oneOf(0, 1, 2) : old.bucketPrefetch();
+        model.promisesOrder &= prefetch == 1;
+        Assignment preview = snapshot().preview(0, List.of(), set).after();
+        model.settings = new ElasticSettings(old.buckets(), null, null, prefetch, old.graceMillis(), old.ttlMillis(), weights);
+        queue.update(rules.elastic(model.settings).settings(), now);
+        counts.add(MEMBERSHIP);
+        afterCall("settings " + model.settings);
+        if (isPreviewed) {
+            requireOwners(preview, null, "7: new weights differ from their preview");
+        }
+    }
+
+    private void giveCapacity() {
+        if (!model.consumers.isEmpty()) {
+            QueueConsumer consumer = oneOf(model.consumers);
+            if (consumer.needsCredit) {
+                queue.credit(consumer, 1 + random.nextInt(5), percent(20), now);
+            }
+            queue.written(consumer, QueuePort.WINDOW_BYTES - consumer.windowBytes, now);
+            afterCall("capacity for " + consumer.tag());
+        }
+    }
+
+    // Leaders.
+
+    /** A move keeps everything. A crash loses transient messages, the log's tail, an acknowledgement and some consumers. */
+    private void changeLeader() {
+        boolean isMove = random.nextBoolean();
+        Assignment before = assignment;
+        long seen = Long.MAX_VALUE;
+        long nextPosition = queue.nextPosition();
+        if (isMove) {
+            queue.logEverything(true);
+            seen = queue.noteSeen();
+        } else {
+            crash();
+        }
+        queue.abandon();
+        log.answers.clear();
+        lastAcknowledged = null;
+        model.hasRestarted = true;
+        model.restartGracePeriods();
+        assignment = log.table == null ? Assignment.empty(before.bucketCount()) : Assignment.decode(log.table);
+        queue = new MessageQueue("q", queue.settings(), this, log, now);
+        queue.update(queue.settings(), now);
+        queue.recover(log.recovered(seen));
+        queue.publishFrom(nextPosition);
+        resume(isMove ? 100 : oneOf(0, 70, 100));
+        queue.tick(now);
+        counts.add(isMove ? "moves" : "crashes");
+        afterCall(isMove ? "moved" : "crashed");
+        if (isMove) {
+            requireOwners(before, null, "a move has reassigned buckets");
+        }
+    }
+
+    private void crash() {
+        model.promisesOrder = false;
+        log.kept.values().removeIf(stored -> !stored.persistent());
+        log.kept.tailMap(queue.nextPosition() - random.nextInt(4)).clear();
+        model.ready().stream().filter(item -> !log.kept.containsKey(item.position)).forEach(item -> model.removeReady(item.position));
+        if (lastAcknowledged != null) {
+            log.kept.put(lastAcknowledged.position(), lastAcknowledged);
+            model.addReady(lastAcknowledgedItem);
+        }
+    }
+
+    /** The surviving consumers claim what they hold, and join again. */
+    private void resume(int survivingPercent) {
+        Map<QueueConsumer, QueueConsumer> successors = new HashMap<>();
+        model.consumers.removeIf(consumer -> !percent(survivingPercent));
+        model.consumers.replaceAll(old -> successors.computeIfAbsent(old, unused -> new QueueConsumer(
+                this, new Subscription(old.tag(), old.noAck(), false, old.prefetch(), old.needsCredit, old.priority(), old.options()))));
+        List<Unsettled> held = List.copyOf(model.unsettled);
+        model.unsettled.clear();
+        for (Unsettled one : held) {
+            Item item = one.item();
+            LogListener.Stored stored = log.kept.get(item.position);
+            QueueConsumer consumer = successors.get(one.consumer());
+            if (consumer != null || percent(survivingPercent)) {
+                int bucket = model.bucketOf(item);
+                int attempt = stored == null
+                        ? queue.claims().holdBucket(new Resumption.Claim(1, item.position, 0, bucket), consumer)
+                        : queue.claims().claim(stored, consumer);
+                require(Resumed.isGranted(attempt), "a claim was refused", item.position);
+                model.hold(new Unsettled(item, new Delivery(one.delivery().message(), item.position, attempt, 0, 0, bucket), consumer));
+                counts.add(stored == null ? "claims without a message" : "claims");
+            } else if (stored != null) {
+                model.addReady(item);
+            }
+        }
+        model.consumers.forEach(consumer -> queue.join(consumer, now));
+    }
+
+    /** With a consumer that acknowledges, the queue empties and keeps nothing. */
+    private void drain() {
+        hasMemory = true;
+        queue.tick(now);
+        afterCall("memory is back");
+        List.copyOf(model.consumers).forEach(this::leave);
+        join(new QueueConsumer(this, new Subscription("last", false, false, 10, false, 0, MemberOptions.DEFAULT.withToken(++lastToken))));
+        passTime(model.settings.graceMillis());
+        for (int left = 10 * STEPS; model.readyCount() > 0 || !model.unsettled.isEmpty() || !log.answers.isEmpty(); left--) {
+            require(left > 0, "8: the queue does not empty", model.readyCount());
+            answerLoad();
+            giveCapacity();
+            if (!model.unsettled.isEmpty()) {
+                settle(Settlement.ACK, List.of(model.unsettled.get(0)));
+            }
+        }
+        require(log.kept.isEmpty(), "the log keeps messages", log.kept.keySet());
+        require(queue.statistics().footprint() == 0, "memory is still counted", queue.statistics().footprint());
+        require(queue.figures().persistent() == 0, "persistent messages are still counted", queue.figures());
+    }
+}

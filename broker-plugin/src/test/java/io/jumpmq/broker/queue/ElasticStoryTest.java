@@ -1,0 +1,35 @@
+package io.jumpmq.broker.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.simulation.Seeds;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** An elastic queue keeps the invariants of {@link ElasticModel}, whatever its consumers, operators and leaders do. */
+class ElasticStoryTest {
+    @Test
+    void theInvariantsHoldThroughThousandsOfMembershipEvents() {
+        run(Seeds.from(1, 30), 5_000);
+    }
+
+    @Test
+    @Tag("long")
+    void theInvariantsHoldThroughAMillionMembershipEvents() {
+        run(Seeds.from(100_000, 5_000), 1_000_000);
+    }
+
+    @SuppressWarnings("SystemOut")
+    private static void run(Seeds seeds, int membershipEvents) {
+        seeds.run(ElasticStory::new, counts -> {
+            System.out.println(counts);
+            assertThat(counts.of(ElasticStory.MEMBERSHIP)).isGreaterThanOrEqualTo(membershipEvents);
+            for (String event : List.of(
+                    "hand-overs that wait", "loads", "gets", "drains", "previews", "tables compared", "moves", "crashes", "claims",
+                    "claims without a message", "expired", "maxlen", "rejected", "delivery_limit")) {
+                assertThat(counts.of(event)).as(event).isPositive();
+            }
+        });
+    }
+}
