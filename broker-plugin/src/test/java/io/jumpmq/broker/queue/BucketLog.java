@@ -86,7 +86,8 @@ final class BucketLog implements MessageLog {
             if (count > 0 && (bytes > maxBytes || count == maxMessages)) {
                 break;
             } else if (damaged.contains(position)) {
-                unreadable.add(new LogListener.Unreadable(position, stored.message().bodyBytes(), false));
+                unreadable.add(
+                        new LogListener.Unreadable(position, stored.message().bodyBytes(), false));
             } else {
                 messages.add(stored);
             }

@@ -125,7 +125,8 @@ final class ElasticModel {
     long oldest(int bucket) {
         long oldest = Long.MAX_VALUE;
         for (int key = 0; key < bucketOfKey.length; key++) {
-            if ((bucket < 0 || bucketOfKey[key] == bucket) && !readyByKey.get(key).isEmpty()) {
+            if ((bucket < 0 || bucketOfKey[key] == bucket)
+                    && !readyByKey.get(key).isEmpty()) {
                 oldest = Math.min(oldest, readyByKey.get(key).firstKey());
             }
         }
@@ -202,7 +203,9 @@ final class ElasticModel {
 
     static String idOf(QueueConsumer consumer) {
         String id = consumer.options().id();
-        return id != null ? id : "amq.member-" + Long.toHexString(consumer.options().token());
+        return id != null
+                ? id
+                : "amq.member-" + Long.toHexString(consumer.options().token());
     }
 
     Map<String, QueueConsumer> activeConsumers() {
@@ -236,11 +239,16 @@ final class ElasticModel {
         for (Assignment.Member member : after.members()) {
             total += member.present() ? member.weight() : 0;
             present -= member.present() ? 1 : 0;
-            require(member.present() || nowMillis < member.leftAtMillis() + settings.ttlMillis(), "remembered too long", member);
+            require(
+                    member.present() || nowMillis < member.leftAtMillis() + settings.ttlMillis(),
+                    "remembered too long",
+                    member);
         }
         require(present == 0, "wrong members", after.members());
         active.forEach((id, consumer) -> require(
-                after.member(id).weight() == settings.operatorWeights().getOrDefault(id, consumer.options().weight()),
+                after.member(id).weight()
+                        == settings.operatorWeights()
+                                .getOrDefault(id, consumer.options().weight()),
                 "wrong weight",
                 id));
         int least = 0;
@@ -278,7 +286,10 @@ final class ElasticModel {
         unsettled.forEach(one -> out[bucketOf(one.item)]++);
         Map<String, Integer> readyByOwner = new HashMap<>();
         for (ElasticSnapshot.Bucket bucket : snapshot.buckets()) {
-            require(bucket.ready() == ready[bucket.number()] && bucket.unsettled() == out[bucket.number()], "wrong counts", bucket);
+            require(
+                    bucket.ready() == ready[bucket.number()] && bucket.unsettled() == out[bucket.number()],
+                    "wrong counts",
+                    bucket);
             readyByOwner.merge(bucket.owner(), bucket.ready(), Integer::sum);
         }
         for (ElasticSnapshot.Member member : snapshot.members()) {

@@ -31,9 +31,21 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private final boolean isQuorum = random.nextBoolean();
     private final long maxLength = oneOf(5, 40, 1_000_000, 1_000_000);
     private final int expiringPercent = oneOf(0, 0, 10, 100);
-    private final Rules rules = (isQuorum ? Rules.plain().quorum() : Rules.plain().durable()).deadLettering().maxLength(maxLength).deliveryLimit(oneOf(2, 1_000));
+    private final Rules rules = (isQuorum
+                    ? Rules.plain().quorum()
+                    : Rules.plain().durable())
+            .deadLettering()
+            .maxLength(maxLength)
+            .deliveryLimit(oneOf(2, 1_000));
     private final ElasticModel model = new ElasticModel(
-            new ElasticSettings(oneOf(16, 17, 32), null, null, oneOf(0, 1, 1, 1, 3), oneOf(0, 0, 300), oneOf(0, 500, 3_600_000), Map.of()),
+            new ElasticSettings(
+                    oneOf(16, 17, 32),
+                    null,
+                    null,
+                    oneOf(0, 1, 1, 1, 3),
+                    oneOf(0, 0, 300),
+                    oneOf(0, 500, 3_600_000),
+                    Map.of()),
             keys);
     private final BucketLog log = new BucketLog();
     private final List<QueueEntry> deadLetters = new ArrayList<>();
@@ -176,7 +188,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         assignment = snapshot.assignment();
         model.checkMembers(before, assignment, now);
         Map<String, QueueConsumer> active = model.activeConsumers();
-        receivers.forEach((bucket, consumer) -> require(active.get(assignment.ownerOf(bucket)) == consumer, "delivered to another than the owner", bucket));
+        receivers.forEach((bucket, consumer) -> require(
+                active.get(assignment.ownerOf(bucket)) == consumer, "delivered to another than the owner", bucket));
         receivers.clear();
         require(queue.ready() == model.readyCount(), "8: wrong number of ready messages", queue.ready());
         require(queue.nextDeadline() > now, "a deadline has passed", queue.nextDeadline());
@@ -198,7 +211,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     private void publish() {
         int key = random.nextInt(percent(30) ? 1 : keys);
-        Letter letter = Letter.of("x".repeat(1 + random.nextInt(20))).key(ElasticModel.keyName(key)).priority(random.nextInt(10));
+        Letter letter = Letter.of("x".repeat(1 + random.nextInt(20)))
+                .key(ElasticModel.keyName(key))
+                .priority(random.nextInt(10));
         long expiry = percent(expiringPercent) ? now + 1 + random.nextInt(400) : NEVER;
         letter = expiry == NEVER ? letter : letter.expiration(Long.toString(expiry - now));
         Item item = new Item(key, queue.nextPosition(), expiry);
@@ -213,7 +228,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         }
         Unsettled chosen = oneOf(model.unsettled);
         Settlement how = percent(70) ? Settlement.ACK : oneOf(List.of(Settlement.values()));
-        settle(how, how != Settlement.ACK && percent(30) ? heldBy(one -> one.consumer() == chosen.consumer()) : List.of(chosen));
+        settle(
+                how,
+                how != Settlement.ACK && percent(30)
+                        ? heldBy(one -> one.consumer() == chosen.consumer())
+                        : List.of(chosen));
     }
 
     private List<Unsettled> heldBy(Predicate<Unsettled> which) {
@@ -240,7 +259,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         if (!queue.awaitsLoad(true, now)) {
             long expected = model.nextToFetch();
             Delivery fetched = fetch(expected);
-            require(expected == (fetched == null ? NEVER : fetched.position()), "fetched another than the oldest", fetched);
+            require(
+                    expected == (fetched == null ? NEVER : fetched.position()),
+                    "fetched another than the oldest",
+                    fetched);
         }
         afterCall("get");
     }
@@ -286,7 +308,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         now = end;
         if (log.answers.isEmpty() && hasMemory && model.readyCount() > 0) {
             long oldest = model.oldest(-1);
-            require(model.ready().stream().noneMatch(item -> item.position == oldest && item.expiresAtMillis <= now), "has not expired", oldest);
+            require(
+                    model.ready().stream().noneMatch(item -> item.position == oldest && item.expiresAtMillis <= now),
+                    "has not expired",
+                    oldest);
         }
     }
 
@@ -302,13 +327,19 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     private QueueConsumer consumer(String id, int weight, int priority) {
         MemberOptions options = new MemberOptions(id, weight, ++lastToken);
-        return new QueueConsumer(this, new Subscription("c" + lastToken, percent(10), false, oneOf(0, 1, 2, 5), percent(20), priority, options));
+        return new QueueConsumer(
+                this,
+                new Subscription(
+                        "c" + lastToken, percent(10), false, oneOf(0, 1, 2, 5), percent(20), priority, options));
     }
 
     private void join() {
-        QueueConsumer consumer = consumer(percent(namedPercent) ? "m" + random.nextInt(NAMES) : null, oneOf(1, 1, 2, 5, 100), oneOf(0, 0, 1));
-        boolean isPreviewed = consumer.options().id() == null && consumer.options().weight() == 1;
-        Assignment preview = isPreviewed ? snapshot().preview(1, List.of(), Map.of()).after() : null;
+        QueueConsumer consumer = consumer(
+                percent(namedPercent) ? "m" + random.nextInt(NAMES) : null, oneOf(1, 1, 2, 5, 100), oneOf(0, 0, 1));
+        boolean isPreviewed =
+                consumer.options().id() == null && consumer.options().weight() == 1;
+        Assignment preview =
+                isPreviewed ? snapshot().preview(1, List.of(), Map.of()).after() : null;
         join(consumer);
         if (isPreviewed) {
             requireOwners(preview, idOf(consumer), "7: the join differs from its preview");
@@ -328,7 +359,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         }
         QueueConsumer consumer = oneOf(model.consumers);
         boolean movesNow = isAlone(consumer) && (consumer.options().id() == null || model.settings.graceMillis() == 0);
-        Assignment preview = movesNow ? snapshot().preview(0, List.of(idOf(consumer)), Map.of()).after() : null;
+        Assignment preview = movesNow
+                ? snapshot().preview(0, List.of(idOf(consumer)), Map.of()).after()
+                : null;
         leave(consumer);
         if (movesNow) {
             requireOwners(preview, null, "7: the leave differs from its preview");
@@ -336,7 +369,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private boolean isAlone(QueueConsumer consumer) {
-        return model.consumers.stream().noneMatch(other -> other != consumer && idOf(other).equals(idOf(consumer)));
+        return model.consumers.stream()
+                .noneMatch(other -> other != consumer && idOf(other).equals(idOf(consumer)));
     }
 
     /** It cancels, or its channel closes, perhaps with deliveries still in flight. */
@@ -356,9 +390,12 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private void requireOwners(Assignment expected, String newcomer, String rule) {
         for (int bucket = 0; bucket < expected.bucketCount(); bucket++) {
             String owner = expected.ownerOf(bucket);
-            require(Objects.equals("amq.new-1".equals(owner) ? newcomer : owner, assignment.ownerOf(bucket)), rule, bucket);
+            require(
+                    Objects.equals("amq.new-1".equals(owner) ? newcomer : owner, assignment.ownerOf(bucket)),
+                    rule,
+                    bucket);
         }
-        counts.add(rule.substring(0, 1).equals("7") ? "previews" : "tables compared");
+        counts.add(rule.startsWith("7") ? "previews" : "tables compared");
     }
 
     /** A rolling restart: named members leave and return in any order. */
@@ -367,7 +404,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             return;
         }
         Assignment before = assignment;
-        List<QueueConsumer> toLeave = new ArrayList<>(model.consumers.stream().filter(consumer -> consumer.options().id() != null && isAlone(consumer)).toList());
+        List<QueueConsumer> toLeave = new ArrayList<>(model.consumers.stream()
+                .filter(consumer -> consumer.options().id() != null && isAlone(consumer))
+                .toList());
         List<QueueConsumer> toReturn = new ArrayList<>();
         while (!toLeave.isEmpty() || !toReturn.isEmpty()) {
             if (toReturn.isEmpty() || (!toLeave.isEmpty() && random.nextBoolean())) {
@@ -375,7 +414,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 leave(leaving);
                 toReturn.add(leaving);
             } else {
-                MemberOptions options = toReturn.remove(random.nextInt(toReturn.size())).options();
+                MemberOptions options =
+                        toReturn.remove(random.nextInt(toReturn.size())).options();
                 join(consumer(options.id(), options.weight(), 0));
             }
         }
@@ -395,7 +435,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         int prefetch = percent(3) ? oneOf(0, 1, 2) : old.bucketPrefetch();
         model.promisesOrder &= prefetch == 1;
         Assignment preview = snapshot().preview(0, List.of(), set).after();
-        model.settings = new ElasticSettings(old.buckets(), null, null, prefetch, old.graceMillis(), old.ttlMillis(), weights);
+        model.settings =
+                new ElasticSettings(old.buckets(), null, null, prefetch, old.graceMillis(), old.ttlMillis(), weights);
         queue.update(rules.elastic(model.settings).settings(), now);
         counts.add(MEMBERSHIP);
         afterCall("settings " + model.settings);
@@ -452,7 +493,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         model.promisesOrder = false;
         log.kept.values().removeIf(stored -> !stored.persistent());
         log.kept.tailMap(queue.nextPosition() - random.nextInt(4)).clear();
-        model.ready().stream().filter(item -> !log.kept.containsKey(item.position)).forEach(item -> model.removeReady(item.position));
+        model.ready().stream()
+                .filter(item -> !log.kept.containsKey(item.position))
+                .forEach(item -> model.removeReady(item.position));
         if (lastAcknowledged != null) {
             log.kept.put(lastAcknowledged.position(), lastAcknowledged);
             model.addReady(lastAcknowledgedItem);
@@ -463,8 +506,18 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private void resume(int survivingPercent) {
         Map<QueueConsumer, QueueConsumer> successors = new HashMap<>();
         model.consumers.removeIf(consumer -> !percent(survivingPercent));
-        model.consumers.replaceAll(old -> successors.computeIfAbsent(old, unused -> new QueueConsumer(
-                this, new Subscription(old.tag(), old.noAck(), false, old.prefetch(), old.needsCredit, old.priority(), old.options()))));
+        model.consumers.replaceAll(old -> successors.computeIfAbsent(
+                old,
+                unused -> new QueueConsumer(
+                        this,
+                        new Subscription(
+                                old.tag(),
+                                old.noAck(),
+                                false,
+                                old.prefetch(),
+                                old.needsCredit,
+                                old.priority(),
+                                old.options()))));
         List<Unsettled> held = List.copyOf(model.unsettled);
         model.unsettled.clear();
         for (Unsettled one : held) {
@@ -477,7 +530,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                         ? queue.claims().holdBucket(new Resumption.Claim(1, item.position, 0, bucket), consumer)
                         : queue.claims().claim(stored, consumer);
                 require(Resumed.isGranted(attempt), "a claim was refused", item.position);
-                model.hold(new Unsettled(item, new Delivery(one.delivery().message(), item.position, attempt, 0, 0, bucket), consumer));
+                model.hold(new Unsettled(
+                        item, new Delivery(one.delivery().message(), item.position, attempt, 0, 0, bucket), consumer));
                 counts.add(stored == null ? "claims without a message" : "claims");
             } else if (stored != null) {
                 model.addReady(item);
@@ -492,9 +546,13 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         queue.tick(now);
         afterCall("memory is back");
         List.copyOf(model.consumers).forEach(this::leave);
-        join(new QueueConsumer(this, new Subscription("last", false, false, 10, false, 0, MemberOptions.DEFAULT.withToken(++lastToken))));
+        join(new QueueConsumer(
+                this,
+                new Subscription("last", false, false, 10, false, 0, MemberOptions.DEFAULT.withToken(++lastToken))));
         passTime(model.settings.graceMillis());
-        for (int left = 10 * STEPS; model.readyCount() > 0 || !model.unsettled.isEmpty() || !log.answers.isEmpty(); left--) {
+        for (int left = 10 * STEPS;
+                model.readyCount() > 0 || !model.unsettled.isEmpty() || !log.answers.isEmpty();
+                left--) {
             require(left > 0, "8: the queue does not empty", model.readyCount());
             answerLoad();
             giveCapacity();
@@ -503,7 +561,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             }
         }
         require(log.kept.isEmpty(), "the log keeps messages", log.kept.keySet());
-        require(queue.statistics().footprint() == 0, "memory is still counted", queue.statistics().footprint());
+        require(
+                queue.statistics().footprint() == 0,
+                "memory is still counted",
+                queue.statistics().footprint());
         require(queue.figures().persistent() == 0, "persistent messages are still counted", queue.figures());
     }
 }

@@ -26,8 +26,20 @@ class ElasticStoryTest {
             System.out.println(counts);
             assertThat(counts.of(ElasticStory.MEMBERSHIP)).isGreaterThanOrEqualTo(membershipEvents);
             for (String event : List.of(
-                    "hand-overs that wait", "loads", "gets", "drains", "previews", "tables compared", "moves", "crashes", "claims",
-                    "claims without a message", "expired", "maxlen", "rejected", "delivery_limit")) {
+                    "hand-overs that wait",
+                    "loads",
+                    "gets",
+                    "drains",
+                    "previews",
+                    "tables compared",
+                    "moves",
+                    "crashes",
+                    "claims",
+                    "claims without a message",
+                    "expired",
+                    "maxlen",
+                    "rejected",
+                    "delivery_limit")) {
                 assertThat(counts.of(event)).as(event).isPositive();
             }
         });
