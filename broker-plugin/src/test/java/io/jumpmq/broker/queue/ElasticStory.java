@@ -197,7 +197,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             model.checkBusy(assignment);
             require(queue.ready() <= maxLength, "over the length limit", queue.ready());
         }
-        if (assignment != before) {
+        if (!assignment.equals(before)) {
             model.checkSnapshot(snapshot);
             counts.add("hand-overs that wait", snapshot.figures().bucketsWaiting());
         }
