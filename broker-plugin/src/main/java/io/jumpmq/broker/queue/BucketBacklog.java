@@ -38,7 +38,7 @@ final class BucketBacklog implements Backlog {
 
     @Override
     public long lagBytes() {
-        return total.count == 0 ? 0 : members.commonBacklog() * (Message.OVERHEAD_BYTES + total.bytes / total.count);
+        return total.count == 0 ? 0 : members.commonLag() * (Message.OVERHEAD_BYTES + total.bytes / total.count);
     }
 
     @Override

@@ -145,7 +145,8 @@ final class BucketLoads {
 
     /** How many messages one member may load: the members with a backlog share the memory equally. */
     private int shareMessages() {
-        long bytes = Math.min(MAX_SHARE_BYTES, output.keepBytes() / 2 / Math.max(1, buckets.busyMembers()));
+        long bytes = Math.min(
+                MAX_SHARE_BYTES, paging.keepBytes(output.keepBytes()) / 2 / Math.max(1, buckets.busyMembers()));
         return (int) Math.max(1, Math.min(PagedSequence.MAX_LOAD_MESSAGES, bytes / messageBytes()));
     }
 

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.message.Message;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -63,10 +64,22 @@ final class BucketPaging {
         return position == oldestPosition ? oldestExpiryMillis : earliestExpiryMillis;
     }
 
+    /**
+     * The size of the bodies that may stay in memory. The log's index of a stalled member's backlog leaves the node almost no memory to
+     * grant, and the other members would then be served from disk. So one byte for each paged-out message is always allowed.
+     */
+    long keepBytes(long grantedBytes) {
+        long bytes = total.bytes - pagedOut.bytes;
+        long footprint = bytes + (long) (total.count - pagedOut.count) * Message.OVERHEAD_BYTES;
+        double bodyShare = footprint == 0 ? 1 : (double) bytes / footprint;
+        return grantedBytes == 0 ? 0 : Math.max(grantedBytes, (long) (pagedOut.count * bodyShare));
+    }
+
     // Out.
 
-    /** Halves what is in memory if that exceeds {@code keepBytes}. Members share the rest equally, as far as they need it. */
-    void pageOut(long keepBytes) {
+    /** Halves what is in memory if that exceeds {@link #keepBytes}. Members share the rest equally, as far as they need it. */
+    void pageOut(long grantedBytes) {
+        long keepBytes = keepBytes(grantedBytes);
         if (total.bytes - pagedOut.bytes <= keepBytes) {
             return;
         }

@@ -36,4 +36,9 @@ final class ElasticMember {
         this.inMemory = new BucketHeap(slots);
         this.pagedOut = new BucketHeap(slots);
     }
+
+    /** How many messages it is behind. As many as it has in flight do not count: these may only wait for their busy buckets. */
+    int lag() {
+        return active == null ? ready : Math.max(0, ready - active.unacknowledged);
+    }
 }

@@ -17,8 +17,8 @@ final class ElasticMembers implements Dispatcher {
     private static final Comparator<QueueConsumer> BY_PRIORITY =
             Comparator.comparingInt(QueueConsumer::priority).reversed();
 
-    /** The member with the shortest backlog is sought again after so many questions, and one more for each member. */
-    private static final int LEAST_READY_REUSES = 16;
+    /** The member that is least behind is sought again after so many questions, and one more for each member. */
+    private static final int LEAST_BEHIND_REUSES = 16;
 
     final Roster roster;
     private final Buckets buckets;
@@ -31,8 +31,8 @@ final class ElasticMembers implements Dispatcher {
     /** Those of them that have a consumer and own buckets. */
     private List<ElasticMember> working = List.of();
 
-    private @Nullable ElasticMember leastReady;
-    private int leastReadyUses;
+    private @Nullable ElasticMember leastBehind;
+    private int leastBehindUses;
     private @Nullable QueueConsumer exclusive;
     private long lastToken;
     private long bucketsMoved;
@@ -111,7 +111,7 @@ final class ElasticMembers implements Dispatcher {
             }
         }
         present = members;
-        leastReady = null;
+        leastBehind = null;
         buckets.reassign(members, bucket -> byId.get(after.ownerOf(bucket)), nowMillis);
     }
 
@@ -140,17 +140,17 @@ final class ElasticMembers implements Dispatcher {
     }
 
     /**
-     * About how many messages would be ready if all members were as far behind as the one that is least so. Publishers are throttled
+     * About how many messages the members would be behind if all were like the one that is least behind. Publishers are throttled
      * by this, so a slow member does not slow down the others.
      */
-    long commonBacklog() {
-        if (leastReady == null || ++leastReadyUses > LEAST_READY_REUSES + working.size()) {
-            leastReadyUses = 0;
+    long commonLag() {
+        if (leastBehind == null || ++leastBehindUses > LEAST_BEHIND_REUSES + working.size()) {
+            leastBehindUses = 0;
             for (ElasticMember member : working) {
-                leastReady = leastReady == null || member.ready < leastReady.ready ? member : leastReady;
+                leastBehind = leastBehind == null || member.lag() < leastBehind.lag() ? member : leastBehind;
             }
         }
-        return leastReady == null ? 0 : (long) leastReady.ready * working.size();
+        return leastBehind == null ? 0 : (long) leastBehind.lag() * working.size();
     }
 
     /** Any thread. */

@@ -173,6 +173,30 @@ class ElasticQueueTest {
     }
 
     @Test
+    void aMessageBehindEachBusyBucketThrottlesNoPublisher() {
+        join("m");
+        publish("k", "1", "2");
+        assertThat(test.queue.statistics().lagBytes()).isZero();
+        publish("k", "3");
+        assertThat(test.queue.statistics().lagBytes()).isPositive();
+    }
+
+    @Test
+    void aLongBacklogOnDiskLeavesOtherMembersSomeMemory() {
+        join("stalled", "stalled", 1, 0);
+        join("healthy");
+        String stalled = keysOf("stalled", 1).get(0);
+        IntStream.range(0, 20_000).forEach(i -> publish(stalled, "x"));
+        test.queue.pageOut(0);
+        publish(keysOf("healthy", 1).get(0), "held", "x".repeat(1_000));
+
+        test.queue.pageOut(100);
+        assertThat(test.queue.figures().pagedOut()).isEqualTo(19_999);
+        test.queue.pageOut(0);
+        assertThat(test.queue.figures().pagedOut()).isEqualTo(20_000);
+    }
+
+    @Test
     void aBacklogOnDiskIsReadOnceAndInBatches() {
         test.output.keepBytes = 400_000;
         IntStream.range(0, 10_000).forEach(i -> publish(i % 4 == 0 ? "hot" : "k" + i, "x".repeat(100)));
