@@ -67,7 +67,7 @@ public final class JumpMqCommand {
 
     /** Runs one command line and returns the exit code. */
     public static int run(Console console, List<?> more, String... arguments) {
-        CommandLine commandLine = commandLine(console, more);
+        CommandLine commandLine = commandLineFor(console, more, arguments);
         if (arguments.length == 0) {
             commandLine.usage(console.err());
             return USAGE;
@@ -84,15 +84,38 @@ public final class JumpMqCommand {
 
     /** The tree of all commands. */
     public static CommandLine commandLine(Console console, List<?> more) {
-        CommandLine commandLine = new CommandLine(new JumpMqCommand())
+        CommandLine root = new CommandLine(new JumpMqCommand())
                 .addSubcommand(new CommandLine.HelpCommand())
                 .addSubcommand(RingCommands.commandLine(console))
                 .addSubcommand(new UniformityCommand(console))
                 .addSubcommand(ClusterCommands.commandLine(console))
                 .addSubcommand(StoreCommands.commandLine(console))
                 .addSubcommand(PluginsCommand.commandLine(console))
-                .addSubcommand("completion", completion())
-                .setOut(new PrintWriter(new OutputStreamWriter(console.out(), StandardCharsets.UTF_8)))
+                .addSubcommand("completion", completion());
+        return complete(root, console, more);
+    }
+
+    /** Only the command that the arguments name, if it is one of {@code more}: a server would keep the whole tree in memory. */
+    private static CommandLine commandLineFor(Console console, List<?> more, String[] arguments) {
+        for (Object command : more) {
+            if (arguments.length > 0 && nameOf(command).equals(arguments[0])) {
+                return complete(new CommandLine(new JumpMqCommand()), console, List.of(command));
+            }
+        }
+        return commandLine(console, more);
+    }
+
+    private static String nameOf(Object command) {
+        Command annotation = command.getClass().getAnnotation(Command.class);
+        if (annotation != null) {
+            return annotation.name();
+        }
+        return command instanceof CommandLine built ? built.getCommandName() : ((CommandSpec) command).name();
+    }
+
+    private static CommandLine complete(CommandLine root, Console console, List<?> more) {
+        CommandLine commandLine = root.setOut(
+                        new PrintWriter(new OutputStreamWriter(console.out(), StandardCharsets.UTF_8)))
                 .setErr(console.err())
                 .setUsageHelpAutoWidth(true)
                 .registerConverter(Long.class, JumpMqCommand::wholeNumber)
