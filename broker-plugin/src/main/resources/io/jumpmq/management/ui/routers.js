@@ -10,16 +10,20 @@ const COLUMNS = [
     { title: "Name", cell: router => router.name },
     { title: "State", cell: router => badge(router.state, TONES[router.state]) },
     { title: "Region", cell: router => router.region || "–" },
-    { title: "Log entries behind", numeric: true, cell: router => count(router.lag) },
     { title: "Address", minor: true, cell: router => router.address },
     { title: "Version", wide: true, cell: router => router.version },
+    { title: "Lag", numeric: true, cell: router => count(router.lag) },
 ];
 
 function routersTable(rows) {
     if (rows.length === 0) {
         return h("p", { class: "empty" }, "There are no routers. Start one with “jumpmq router --join HOST:PORT”.");
     }
-    return table({ caption: "Routers", columns: COLUMNS, rows, key: router => `${router.name} ${router.address}` });
+    const groups = ["down", "suspect", "alive"].map(state => rows.filter(router => router.state === state));
+    const totals = groups.filter(group => group.length > 0).map(group => `${count(group.length)} ${group[0].state}`);
+    return h("div", {},
+        h("p", { class: "muted" }, `${totals.join(", ")}. Lag is the number of catalog log entries that a router lacks.`),
+        table({ caption: "Routers", columns: COLUMNS, rows: groups.flat(), key: router => `${router.name} ${router.address}` }));
 }
 
 export function routersPage(view) {
