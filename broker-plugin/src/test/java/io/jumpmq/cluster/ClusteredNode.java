@@ -12,6 +12,8 @@ import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.SimulatedLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
+import io.jumpmq.cluster.queue.RouteVersion;
+import io.jumpmq.cluster.queue.RoutedLinks;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.session.amqp10.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;
@@ -43,6 +45,7 @@ final class ClusteredNode {
 
     private final NodeId id;
     private final int place;
+    private final Routes routes = new Routes();
     private final Simulation simulation;
     private final SimulatedLinks links;
     private final RingInvariants rings;
@@ -142,6 +145,25 @@ final class ClusteredNode {
         flushEvery = interval;
     }
 
+    /** Has its publishes appear as those of a router whose routes are outdated. */
+    void routeStale() {
+        routes.routedAt = RouteVersion.STALE;
+    }
+
+    private static final class Routes implements RouteVersion {
+        long routedAt = CURRENT;
+
+        @Override
+        public long routedAt() {
+            return routedAt;
+        }
+
+        @Override
+        public long round() {
+            return 0;
+        }
+    }
+
     /** Shows the observer this node's catalog after each log entry. */
     void observe(Consumer<Catalog> newObserver) {
         observer = newObserver;
@@ -218,7 +240,7 @@ final class ClusteredNode {
                                 opened.incarnation(),
                                 eventLoops,
                                 List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE),
-                                its));
+                                new RoutedLinks(its, loop -> routes)));
                         return queues.get(0);
                     }));
             queues.get(0).serve(node.broker(), name());

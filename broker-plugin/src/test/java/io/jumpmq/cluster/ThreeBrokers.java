@@ -110,6 +110,10 @@ public final class ThreeBrokers {
         at(node).pause(true);
     }
 
+    public void routeStale(int node) {
+        at(node).routeStale();
+    }
+
     public void thaw(int node) {
         at(node).pause(false);
     }

@@ -51,6 +51,25 @@ class PublishFailoverTest extends FailoverScenario {
         assertThat(resent()).isEqualTo(4);
     }
 
+    /** A router sends a refused message to another queue, so refusing one that this queue has would duplicate it. */
+    @Test
+    void aNewLeaderRefusesAStaleResendOnlyIfItLacksTheMessage() {
+        cluster.declareQuorum(Q, Map.of());
+        RecordingClient publisher = connect(THIRD).confirming();
+        publisher.publish(Q, numbers(0, 1)).awaitConfirms();
+        cluster.cut(LEADER, THIRD);
+        publisher.publish(Q, numbers(1, 3));
+        cluster.run(100);
+        loseLeaderDuring(() -> publisher.publish(Q, numbers(3, 4)));
+        cluster.routeStale(THIRD);
+        cluster.breakLanes(THIRD, LEADER);
+        cluster.awaitFailover(Q);
+        cluster.run(3_000);
+        assertThat(cluster.isLedBy(Q, STABLE)).isTrue();
+        assertThat(publisher.all(Method.BasicNack.class)).containsExactly(new Method.BasicNack(4, false, false));
+        assertThat(drain(Q)).isEqualTo(numbers(0, 3));
+    }
+
     @Test
     void aRefusalThatTheLaneLostIsRepeated() {
         cluster.declareQuorum(Q, Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
