@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.link;
 
+import io.netty.util.ReferenceCountUtil;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
@@ -214,7 +215,9 @@ public final class FaultProxy implements AutoCloseable {
         void close() {
             caller.close();
             called.close();
-            connections.remove(this);
+ there.discard();
+ back.discard();
+ connections.remove(this);
         }
     }
 
@@ -228,6 +231,7 @@ public final class FaultProxy implements AutoCloseable {
         private final Channel to;
         private final Queue<Held> held = new ArrayDeque<>();
         private int heldBytes;
+ private boolean isDiscarding;
         private long lastDueNanos = System.nanoTime();
 
         Pump(Connection connection, Direction direction, Channel to) {
@@ -257,7 +261,18 @@ public final class FaultProxy implements AutoCloseable {
             context.close();
         }
 
+        /** Releases what it holds, and all that is still read. */
+        void discard() {
+            isDiscarding = true;
+            held.forEach(one -> ReferenceCountUtil.release(one.content));
+            held.clear();
+        }
+
         private void hold(@Nullable ByteBuf content) {
+            if (isDiscarding) {
+                ReferenceCountUtil.release(content);
+                return;
+            }
             boolean isLost = random.nextDouble() * 100 < lossPercent;
             long delayNanos = TimeUnit.MILLISECONDS.toNanos(delayMillis + (isLost ? RESENT_MILLIS : 0));
             lastDueNanos = Math.max(lastDueNanos, System.nanoTime() + delayNanos);
