@@ -183,7 +183,7 @@ class NodeCommandsTest {
             assertThat(blocked.get(Timeouts.SECONDS, TimeUnit.SECONDS)).contains("memory");
             assertThat(run("check_alarms").err()).contains("Memory alarm on node");
 
-            ok("set_vm_memory_high_watermark", "absolute", "100MB");
+            assertThat(ok("set_vm_memory_high_watermark", "absolute", "100MB")).contains("to 100MB ...");
             assertThat(unblocked.get(Timeouts.SECONDS, TimeUnit.SECONDS)).isTrue();
             ok("check_alarms");
             assertThat(ok("status")).contains("Memory high watermark: 0.1000 gb");

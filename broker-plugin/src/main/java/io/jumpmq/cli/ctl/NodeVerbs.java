@@ -59,15 +59,18 @@ final class NodeVerbs {
     private static void limitMemory(CtlCommand ctl, List<String> arguments) {
         boolean absolute = asksFor(arguments, "absolute");
         String limit = arguments.get(arguments.size() - 1);
-        ctl.banner("Setting memory threshold on " + node(ctl) + " to " + limit + (absolute ? " bytes ..." : " ..."));
+        ctl.banner("Setting memory threshold on " + node(ctl) + " to " + (absolute ? withUnit(limit) : limit) + " ...");
         set(ctl, "vm_memory_high_watermark." + (absolute ? "absolute" : "relative"), limit);
+    }
+
+    private static String withUnit(String size) {
+        return size.chars().allMatch(Character::isDigit) ? size + " bytes" : size;
     }
 
     private static void limitDisk(CtlCommand ctl, List<String> arguments) {
         boolean relative = asksFor(arguments, "mem_relative");
         String limit = arguments.get(arguments.size() - 1);
-        ctl.banner("Setting disk free limit on " + node(ctl) + " to " + limit
-                + (relative ? " times the total RAM ..." : " bytes ..."));
+        ctl.banner("Setting disk free limit on " + node(ctl) + " to " + (relative ? limit + " times the total RAM" : withUnit(limit)) + " ...");
         set(ctl, "disk_free_limit." + (relative ? "relative" : "absolute"), limit);
     }
 
