@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.cluster.replication.WarmUp;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
@@ -156,7 +157,8 @@ final class ClusterMembership implements Membership {
         begun.complete(null);
         broker.commands().replicateQueues(settings.replication().groupSize());
         queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
-        queues.serve(broker, self.name());
+        WarmUp.run();
+queues.serve(broker, self.name());
         RunningBroker.onLoop(catalogLoop, () -> {
             node.share(broker);
             node.watch(RouterHost.withLeased(connections, () -> routers));

@@ -80,6 +80,7 @@ public final class Controller {
     private @Nullable Inputs reconciled;
     private boolean isUpdateDue;
     private boolean isRunning;
+ private boolean hasRehearsed;
 
     public Controller(Incarnation self, Loop loop, Host host) {
         this.self = self;
@@ -120,10 +121,21 @@ public final class Controller {
         if (host.catalog().cluster().replicates()) {
             detector.advance(loop.nowMillis(), host.leader() != null);
             update();
-            if (host.followsLog()) {
+ rehearse();
+ if (host.followsLog()) {
                 Heartbeat heartbeat = new Heartbeat(detector.lost(), spareDiskBytes.getAsLong());
                 others().forEach(other -> host.sendHeartbeat(other.node(), heartbeat));
             }
+        }
+    }
+
+    /** Decides one failover and discards the result, so that the first real one does not wait for the JVM to link that code. */
+    private void rehearse() {
+        Catalog catalog = host.catalog();
+        if (!hasRehearsed && catalog.replicas().replicasOn(self.node()) > 0) {
+            hasRehearsed = true;
+            catalog.decide(new Command.ReportReach(
+                    catalog.cluster().availability().version(), List.of(self.node()), List.of()));
         }
     }
 

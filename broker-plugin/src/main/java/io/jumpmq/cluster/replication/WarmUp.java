@@ -1,0 +1,25 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.queue.Inventory;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+
+/** Compares two invented replicas, so that the first failover does not wait for the JVM to load and verify the bitmap classes. */
+public final class WarmUp {
+    /** Enough for each of the library's three representations. */
+    private static final int POSITIONS = 5_000;
+
+    private WarmUp() {}
+
+    public static void run() {
+        Inventory leader = Inventory.empty();
+        Inventory follower = Inventory.empty();
+        for (long position = 0; position < POSITIONS; position++) {
+            leader.live().addLong(position);
+            follower.live().addLong(position + 1);
+        }
+        ByteBuf wire = Unpooled.buffer();
+        Protocol.write(wire, follower);
+        Difference.of(leader, Protocol.readInventory(wire)).missing().rankLong(0);
+    }
+}
