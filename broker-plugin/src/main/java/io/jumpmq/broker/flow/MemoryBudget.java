@@ -30,6 +30,7 @@ public final class MemoryBudget {
     private volatile long smallestNeed = Long.MAX_VALUE;
     private volatile long limitBytes;
     private final Runnable onSpent;
+ private final Signal alarmChanges = new Signal();
     private final ConnectionMemory connections;
     private final AtomicLong heldBytes = new AtomicLong();
     private volatile boolean spent;
@@ -61,6 +62,11 @@ public final class MemoryBudget {
         }
     }
 
+    /** Fires when {@link #isSpent} changes. The node's other alarms fire it too. */
+    public Signal alarmChanges() {
+        return alarmChanges;
+    }
+
     /** Beyond which publishers wait. */
     public long limitBytes() {
         return limitBytes;
@@ -88,6 +94,7 @@ public final class MemoryBudget {
             if (now) {
                 onSpent.run();
             }
+ alarmChanges.fire();
             add(0); // Another thread may have added meanwhile, and seen nothing to change.
         }
         if (smallestNeed <= freeBytes(held)) {

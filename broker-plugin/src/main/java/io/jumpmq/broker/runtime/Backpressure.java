@@ -1,5 +1,6 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.flow.Throttle;
@@ -35,6 +36,12 @@ public final class Backpressure {
         this.store = store;
         this.maxWaitingBytes = Math.max(MIN_WAITING_BYTES, memory.connections().limitBytes() / 2);
         this.throttles = loops.stream().map(loop -> new Throttle()).toList();
+        store.watchDiskAlarm(alarmChanges()::fire);
+    }
+
+    /** Fires when an alarm of this node begins or ends, or that of a follower of a queue that it leads. */
+    public Signal alarmChanges() {
+        return memory.alarmChanges();
     }
 
     /** What the publishers of a loop share while their queues are throttled. */

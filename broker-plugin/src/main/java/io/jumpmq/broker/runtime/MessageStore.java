@@ -66,6 +66,11 @@ public interface MessageStore {
         }
 
         @Override
+        public void watchDiskAlarm(Runnable watcher) {
+            // There is no disk.
+        }
+
+        @Override
         public StoreFigures figures() {
             return StoreFigures.NONE;
         }
@@ -134,6 +139,9 @@ public interface MessageStore {
 
     /** Whether it cannot take more for now. Any thread. */
     Congestion congestion();
+
+    /** Sets what runs, on any thread, after {@link Congestion#DISK} has begun or ended. */
+    void watchDiskAlarm(Runnable watcher);
 
     /** How it stands, for operators. Any thread. */
     StoreFigures figures();

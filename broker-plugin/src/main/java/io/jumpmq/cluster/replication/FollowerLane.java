@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The follower's end of a {@link LeaderLane}: writes the records to the replicas' logs, and reports what is flushed. */
 final class FollowerLane implements LaneHandler {
-    private static final long FULL_POLL_MILLIS = 250;
+    
 
     /** A leader's session for one queue. It is accepted once this node's catalog says the same as the leader's. */
     final class Session {
@@ -69,7 +69,9 @@ final class FollowerLane implements LaneHandler {
     /** The sessions that are not accepted yet, by queue id. */
     private final Map<Long, Session> waiting = new HashMap<>();
 
-    private boolean isFull;
+    private final Runnable onAlarmChange = this::alarmChanged;
+
+private boolean isFull;
     private boolean isClosed;
 
     FollowerLane(ReplicaLoop shared, Incarnation leader) {
@@ -98,6 +100,7 @@ final class FollowerLane implements LaneHandler {
     @Override
     public void closed(String reason) {
         isClosed = true;
+ shared.node.backpressure().alarmChanges().cancel(onAlarmChange);
         shared.incoming.remove(this);
         sessions.clear();
         waiting.clear();
@@ -203,24 +206,21 @@ final class FollowerLane implements LaneHandler {
             Protocol.begin(out, Protocol.Response.HAVE, 0).writeLong(offset);
             out.end();
         });
-        reportIfFull();
+ }
+
+    private void alarmChanged() {
+        shared.loop.submit(FollowerLane::reportIfFull, this);
     }
 
     private void reportIfFull() {
-        if (!isFull) {
-            pollDisk();
+        if (isClosed) {
+            return;
         }
-    }
-
-    /** A full follower gets no more marks, so it has to find out by itself when space is free again. */
-    private void pollDisk() {
+        shared.node.backpressure().alarmChanges().await(onAlarmChange);
         if (isFull != (shared.node.store().congestion() == Congestion.DISK)) {
             isFull = !isFull;
             Protocol.begin(out, Protocol.Response.FULL, 0).writeBoolean(isFull);
             out.end();
-        }
-        if (isFull && !isClosed) {
-            shared.loop.schedule(this::pollDisk, FULL_POLL_MILLIS);
         }
     }
 }

@@ -97,7 +97,11 @@ final class Leadership {
         all.handOver.review(current);
         all.inSync.review(current);
         serving.review(current);
+        HomeCongestion before = congestion;
         congestion = all.inSync.congestion();
+        if (!Objects.equals(before, congestion)) {
+            shared.node.backpressure().alarmChanges().fire();
+        }
         all.safety.advance();
         all.healing.advance();
         if (all.safety.isAwaited()) {

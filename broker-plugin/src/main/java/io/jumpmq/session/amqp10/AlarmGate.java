@@ -49,10 +49,10 @@ final class AlarmGate {
 
     /** The connection has opened. */
     void start() {
-        connection.flow().look();
         if (isSingleNode()) {
             connection.machine().alarms().add(connection.context(), onAlarmChange);
         }
+ connection.flow().look();
     }
 
     /** The connection has ended. Parked messages are dropped; none of them has been accepted. */

@@ -1,9 +1,9 @@
 package io.jumpmq.session.amqp10;
 
-import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.session.ConnectionContext;
-import io.jumpmq.session.PublisherFlow;
+
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Notifies connections when an alarm of this node begins or ends, so that idle ones shut their windows before their clients publish.
- * Each loop polls once for all its connections, and only while it has any.
+ * Each loop is woken once for all its connections.
  */
 final class AlarmWatch {
     /** Each set is used by its loop alone. */
@@ -22,7 +22,7 @@ final class AlarmWatch {
     void add(ConnectionContext context, Runnable listener) {
         listeners
                 .computeIfAbsent(context.loop(), loop -> {
-                    new Poll(loop, context.broker()).schedule();
+                    new Watch(loop, context.broker().backpressure()).await();
                     return new LinkedHashSet<>();
                 })
                 .add(listener);
@@ -36,32 +36,28 @@ final class AlarmWatch {
         }
     }
 
-    private final class Poll implements Runnable {
+    private final class Watch implements Runnable {
         private final Loop loop;
-        private final Broker broker;
-        private boolean alarm;
+        private final Backpressure backpressure;
 
-        Poll(Loop loop, Broker broker) {
+        Watch(Loop loop, Backpressure backpressure) {
             this.loop = loop;
-            this.broker = broker;
+            this.backpressure = backpressure;
         }
 
-        void schedule() {
-            loop.schedule(this, PublisherFlow.CONGESTED_MILLIS);
+        void await() {
+            backpressure.alarmChanges().await(this);
         }
 
+        /** Any thread. */
         @Override
         public void run() {
-            Set<Runnable> ofLoop = listeners.getOrDefault(loop, Set.of());
-            if (ofLoop.isEmpty()) {
-                listeners.remove(loop);
-                return;
-            }
-            schedule();
-            if (alarm != broker.backpressure().congestion().isAlarm()) {
-                alarm = !alarm;
-                List.copyOf(ofLoop).forEach(Runnable::run);
-            }
+            loop.submit(Watch::notifyConnections, this);
+        }
+
+        private void notifyConnections() {
+            await();
+            List.copyOf(listeners.getOrDefault(loop, Set.of())).forEach(Runnable::run);
         }
     }
 }

@@ -202,6 +202,11 @@ public final class DiskMessageStore implements MessageStore {
     }
 
     @Override
+    public void watchDiskAlarm(Runnable watcher) {
+        maintenance.watchDiskAlarm(watcher);
+    }
+
+    @Override
     public StoreFigures figures() {
         return new StoreFigures(
                 segments.segments().count(),

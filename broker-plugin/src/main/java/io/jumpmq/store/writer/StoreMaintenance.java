@@ -24,6 +24,8 @@ final class StoreMaintenance {
     private volatile long diskLimitBytes;
     private volatile boolean catalogIsFull;
     private long checkedNanos;
+ private volatile Runnable onAlarmChange = () -> {};
+ private boolean wasLowOnDisk;
 
     StoreMaintenance(WriterContext context, OpenQueues queues, ReplicaScan scan, long diskLimitBytes) {
         this.context = context;
@@ -37,6 +39,11 @@ final class StoreMaintenance {
         return catalogIsFull || context.files().isLowOnDisk(diskLimitBytes);
     }
 
+    /** Sets what runs after {@link #isLowOnDisk} has changed. Any thread. */
+    void watchDiskAlarm(Runnable watcher) {
+        onAlarmChange = watcher;
+    }
+
     /** When less is free, publishers wait. Any thread. */
     long diskLimitBytes() {
         return diskLimitBytes;
@@ -46,7 +53,15 @@ final class StoreMaintenance {
     void limitDisk(long bytes) {
         context.files().measure();
         diskLimitBytes = bytes;
-    }
+ noteAlarm();
+ }
+
+ private synchronized void noteAlarm() {
+ if (wasLowOnDisk != isLowOnDisk()) {
+ wasLowOnDisk = !wasLowOnDisk;
+ onAlarmChange.run();
+ }
+ }
 
     void run() throws IOException {
         MessageSegments segments = context.segments();
@@ -67,6 +82,7 @@ final class StoreMaintenance {
         tellOfDamage();
         check(now);
         files.check(CHECK_MILLIS);
+ noteAlarm();
     }
 
     private void tellOfDamage() {
