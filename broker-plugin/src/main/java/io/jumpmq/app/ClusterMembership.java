@@ -1,6 +1,5 @@
 package io.jumpmq.app;
 
-import io.jumpmq.cluster.replication.WarmUp;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
@@ -19,6 +18,7 @@ import io.jumpmq.cluster.link.DeferredLinks;
 import io.jumpmq.cluster.link.LocalNode;
 import io.jumpmq.cluster.link.NettyLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
+import io.jumpmq.cluster.replication.WarmUp;
 import io.jumpmq.cluster.router.CatalogFeed;
 import io.jumpmq.cluster.router.RouterHost;
 import io.jumpmq.management.node.Node;
@@ -158,7 +158,7 @@ final class ClusterMembership implements Membership {
         broker.commands().replicateQueues(settings.replication().groupSize());
         queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
         WarmUp.run();
-queues.serve(broker, self.name());
+        queues.serve(broker, self.name());
         RunningBroker.onLoop(catalogLoop, () -> {
             node.share(broker);
             node.watch(RouterHost.withLeased(connections, () -> routers));

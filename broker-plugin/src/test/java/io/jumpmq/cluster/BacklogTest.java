@@ -49,6 +49,11 @@ class BacklogTest {
 
         cluster.run(TTL_MILLIS + 5_000);
         assertThat(figures(home, "q").ready()).isGreaterThan(MESSAGES / 2);
+        long received = home.broker().loops().get(0).received();
+        cluster.run(10_000);
+        assertThat(home.broker().loops().get(0).received() - received)
+                .as("work while it waits")
+                .isLessThan(100);
 
         memory(target).limit(memory(third).limitBytes());
         cluster.await(

@@ -30,7 +30,7 @@ public final class MemoryBudget {
     private volatile long smallestNeed = Long.MAX_VALUE;
     private volatile long limitBytes;
     private final Runnable onSpent;
- private final Signal alarmChanges = new Signal();
+    private final Signal alarmChanges = new Signal();
     private final ConnectionMemory connections;
     private final AtomicLong heldBytes = new AtomicLong();
     private volatile boolean spent;
@@ -94,7 +94,7 @@ public final class MemoryBudget {
             if (now) {
                 onSpent.run();
             }
- alarmChanges.fire();
+            alarmChanges.fire();
             add(0); // Another thread may have added meanwhile, and seen nothing to change.
         }
         if (smallestNeed <= freeBytes(held)) {

@@ -44,6 +44,12 @@ public interface QueuePort {
         return null;
     }
 
+    /**
+     * Answers once the queue can take more in spite of an earlier congestion: its nodes have no alarm, or it is empty. Also answers if it
+     * cannot be reached or gets another leader.
+     */
+    void awaitCapacity(Loop from, Runnable then);
+
     // Messages out.
 
     /**

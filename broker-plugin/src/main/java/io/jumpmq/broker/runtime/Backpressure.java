@@ -1,8 +1,8 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.flow.Throttle;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.HomeCongestion;

@@ -12,8 +12,6 @@ import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.metrics.DropReason;
 import java.util.Arrays;
 import java.util.Collections;
@@ -40,9 +38,6 @@ final class DeadLetterPublisher {
 
     private static final long WINDOW_BYTES = 4 << 20;
     private static final long MAX_AHEAD_BYTES = 512 << 10;
-
-    /** The interval at which a congested target is asked whether it is empty. */
-    private static final long ASK_AGAIN_MILLIS = 100;
 
     private final QueueContext context;
     private final Catalog catalog;
@@ -150,22 +145,15 @@ final class DeadLetterPublisher {
             aheadBytes = 0;
         } else if (aheadBytes > MAX_AHEAD_BYTES && target != null && !isAsking) {
             isAsking = true;
-            target.stat(home, reply -> renewCredit(target, reply));
+            target.awaitCapacity(home, this::renewCredit);
         }
         return aheadBytes <= MAX_AHEAD_BYTES && openBytes <= WINDOW_BYTES;
     }
 
-    private void renewCredit(QueuePort target, QueueReply<QueueStat> reply) {
-        boolean isEmpty = reply instanceof QueueReply.Answered<QueueStat> stat
-                && stat.value().ready() == 0
-                && target.figures().unacknowledgedBytes() <= WINDOW_BYTES;
-        aheadBytes = isEmpty ? 0 : aheadBytes;
-        home.schedule(
-                () -> {
-                    isAsking = false;
-                    onCredit.run();
-                },
-                isEmpty ? 0 : ASK_AGAIN_MILLIS);
+    private void renewCredit() {
+        isAsking = false;
+        aheadBytes = 0;
+        onCredit.run();
     }
 
     /** A dead letter is safe, or given up. */

@@ -54,6 +54,7 @@ final class LocalQueue implements QueueLeader {
     private final LocalPublishes publishes;
     private final LocalConsumers consumers;
     private final PendingGets gets;
+    private final CapacityWaits capacity;
     private final Resumptions resumptions;
     private final Receiver<Delivery> acknowledge = this::acknowledge;
 
@@ -79,6 +80,7 @@ final class LocalQueue implements QueueLeader {
         this.publishes = new LocalPublishes(context, queue, loop, mailbox, core, deletion, stamps, safety);
         this.consumers = new LocalConsumers(queue, loop, core, deletion);
         this.gets = new PendingGets(core, loop);
+        this.capacity = new CapacityWaits(context, loop, core, log);
         this.resumptions = new Resumptions(context, queue, loop, mailbox, log, core, consumers, stamps);
         if (queue.settings().quorum()) {
             log.stop();
@@ -88,6 +90,7 @@ final class LocalQueue implements QueueLeader {
     private void afterWork() {
         if (mailbox.isOpen()) {
             gets.answer();
+            capacity.checkQueue();
         }
         memory.update(core, loop.nowMillis());
         alarm.update();
@@ -159,6 +162,7 @@ final class LocalQueue implements QueueLeader {
             seen = isStarted ? Math.min(core.noteSeen(), core.nextPosition() - 1) : seen;
             consumers.moved();
             gets.turnAway();
+            capacity.release();
             resumptions.refuse(new QueueReply.NotLeader<>());
             mailbox.close();
         }
@@ -174,6 +178,7 @@ final class LocalQueue implements QueueLeader {
 
     private void release() {
         safety.abandon();
+        capacity.release();
         memory.update(core, loop.nowMillis());
         memory.close();
     }
@@ -275,6 +280,12 @@ final class LocalQueue implements QueueLeader {
     @Override
     public @Nullable HomeCongestion congestion() {
         return log.congestion();
+    }
+
+    @Override
+    public void awaitCapacity(Loop from, Runnable then) {
+        Runnable answer = () -> loop.send(from, Runnable::run, then);
+        mailbox.send(from, () -> capacity.add(answer), answer);
     }
 
     // Messages out.

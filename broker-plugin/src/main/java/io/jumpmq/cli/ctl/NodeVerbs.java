@@ -70,7 +70,8 @@ final class NodeVerbs {
     private static void limitDisk(CtlCommand ctl, List<String> arguments) {
         boolean relative = asksFor(arguments, "mem_relative");
         String limit = arguments.get(arguments.size() - 1);
-        ctl.banner("Setting disk free limit on " + node(ctl) + " to " + (relative ? limit + " times the total RAM" : withUnit(limit)) + " ...");
+        ctl.banner("Setting disk free limit on " + node(ctl) + " to "
+                + (relative ? limit + " times the total RAM" : withUnit(limit)) + " ...");
         set(ctl, "disk_free_limit." + (relative ? "relative" : "absolute"), limit);
     }
 

@@ -80,7 +80,7 @@ public final class Controller {
     private @Nullable Inputs reconciled;
     private boolean isUpdateDue;
     private boolean isRunning;
- private boolean hasRehearsed;
+    private boolean hasRehearsed;
 
     public Controller(Incarnation self, Loop loop, Host host) {
         this.self = self;
@@ -121,8 +121,8 @@ public final class Controller {
         if (host.catalog().cluster().replicates()) {
             detector.advance(loop.nowMillis(), host.leader() != null);
             update();
- rehearse();
- if (host.followsLog()) {
+            rehearse();
+            if (host.followsLog()) {
                 Heartbeat heartbeat = new Heartbeat(detector.lost(), spareDiskBytes.getAsLong());
                 others().forEach(other -> host.sendHeartbeat(other.node(), heartbeat));
             }

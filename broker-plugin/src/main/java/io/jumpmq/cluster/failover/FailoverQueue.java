@@ -210,6 +210,11 @@ public final class FailoverQueue implements QueuePort {
     }
 
     @Override
+    public void awaitCapacity(Loop from, Runnable then) {
+        route.port().awaitCapacity(from, then);
+    }
+
+    @Override
     public boolean isThrottled() {
         return route.port().isThrottled();
     }

@@ -103,6 +103,10 @@ final class HomeLane implements LaneHandler {
         return homeVersion >= 2;
     }
 
+    boolean speaksVersion3() {
+        return homeVersion >= 3;
+    }
+
     // What is asked of queues there.
 
     private ByteBuf begin(Order order, long queue) {
@@ -162,7 +166,7 @@ final class HomeLane implements LaneHandler {
 
     /** Keeps the statistics of these queues coming, and of no others. A home before version 3 is asked each time. */
     void watch(Collection<RemoteQueue> queues) {
-        if (homeVersion < 3) {
+        if (!speaksVersion3()) {
             queues.forEach(queue -> tell(Order.FIGURES, queue.id()));
             return;
         }

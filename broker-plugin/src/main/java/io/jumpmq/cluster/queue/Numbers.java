@@ -59,7 +59,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.NUMBERED_PUBLISH,
             Order.CHECKPOINT,
             Order.WATCH,
-            Order.UNWATCH));
+            Order.UNWATCH,
+            Order.AWAIT_CAPACITY));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.HAVE,

@@ -32,5 +32,6 @@ enum Order {
     CHECKPOINT,
     /** As {@link #FIGURES}, now and after each change, until {@link #UNWATCH}. */
     WATCH,
-    UNWATCH
+    UNWATCH,
+    AWAIT_CAPACITY
 }

@@ -6,6 +6,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
@@ -247,6 +248,13 @@ final class QueueHost implements LaneHandler {
             case STAT -> {
                 long question = in.readLong();
                 queue(id).stat(loop, reply -> outbox.answer(question, reply, FiguresCodec::write));
+            }
+            case AWAIT_CAPACITY -> {
+                long question = in.readLong();
+                queue(id)
+                        .awaitCapacity(
+                                loop,
+                                () -> outbox.answer(question, new QueueReply.Answered<>(true), ByteBuf::writeBoolean));
             }
             case REPLY -> publishes.reply(in);
             case IS_AWAITED -> publishes.isAwaited(in);

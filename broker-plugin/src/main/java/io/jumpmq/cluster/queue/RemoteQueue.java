@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A queue of another node. Each loop reaches it by its own lane to that node, so that nothing goes through another loop here. */
 final class RemoteQueue implements LeaderPort {
+    private static final long ASK_AGAIN_MILLIS = 100;
+
     private final QueueRecord record;
     private final long id;
     private final Home home;
@@ -127,6 +129,27 @@ final class RemoteQueue implements LeaderPort {
     @Override
     public boolean isHere() {
         return false;
+    }
+
+    /** A node before protocol version 3 sends no notice, and has to be asked. */
+    @Override
+    public void awaitCapacity(Loop from, Runnable then) {
+        HomeLane lane = home.lane(from);
+        if (lane == null) {
+            unreachable.awaitCapacity(from, then);
+        } else if (lane.speaksVersion3()) {
+            lane.ask(Order.AWAIT_CAPACITY, id, reply -> then.run(), ByteBuf::readBoolean);
+        } else {
+            stat(from, reply -> {
+                if (congestion() != null
+                        && reply instanceof QueueReply.Answered<QueueStat> stat
+                        && stat.value().ready() + figures.unacknowledged() > 0) {
+                    from.schedule(() -> awaitCapacity(from, then), ASK_AGAIN_MILLIS);
+                } else {
+                    then.run();
+                }
+            });
+        }
     }
 
     @Override

@@ -78,6 +78,11 @@ final class UnreachableQueue implements LeaderPort {
     }
 
     @Override
+    public void awaitCapacity(Loop from, Runnable then) {
+        from.send(from, Runnable::run, then);
+    }
+
+    @Override
     public boolean isThrottled() {
         return false;
     }

@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The follower's end of a {@link LeaderLane}: writes the records to the replicas' logs, and reports what is flushed. */
 final class FollowerLane implements LaneHandler {
-    
 
     /** A leader's session for one queue. It is accepted once this node's catalog says the same as the leader's. */
     final class Session {
@@ -71,7 +70,7 @@ final class FollowerLane implements LaneHandler {
 
     private final Runnable onAlarmChange = this::alarmChanged;
 
-private boolean isFull;
+    private boolean isFull;
     private boolean isClosed;
 
     FollowerLane(ReplicaLoop shared, Incarnation leader) {
@@ -100,7 +99,7 @@ private boolean isFull;
     @Override
     public void closed(String reason) {
         isClosed = true;
- shared.node.backpressure().alarmChanges().cancel(onAlarmChange);
+        shared.node.backpressure().alarmChanges().cancel(onAlarmChange);
         shared.incoming.remove(this);
         sessions.clear();
         waiting.clear();
@@ -206,7 +205,7 @@ private boolean isFull;
             Protocol.begin(out, Protocol.Response.HAVE, 0).writeLong(offset);
             out.end();
         });
- }
+    }
 
     private void alarmChanged() {
         shared.loop.submit(FollowerLane::reportIfFull, this);

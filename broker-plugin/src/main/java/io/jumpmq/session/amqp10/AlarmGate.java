@@ -52,7 +52,7 @@ final class AlarmGate {
         if (isSingleNode()) {
             connection.machine().alarms().add(connection.context(), onAlarmChange);
         }
- connection.flow().look();
+        connection.flow().look();
     }
 
     /** The connection has ended. Parked messages are dropped; none of them has been accepted. */

@@ -1,9 +1,8 @@
 package io.jumpmq.session.amqp10;
 
-import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.session.ConnectionContext;
-
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;

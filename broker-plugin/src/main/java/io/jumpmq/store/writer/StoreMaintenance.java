@@ -24,8 +24,8 @@ final class StoreMaintenance {
     private volatile long diskLimitBytes;
     private volatile boolean catalogIsFull;
     private long checkedNanos;
- private volatile Runnable onAlarmChange = () -> {};
- private boolean wasLowOnDisk;
+    private volatile Runnable onAlarmChange = () -> {};
+    private boolean wasLowOnDisk;
 
     StoreMaintenance(WriterContext context, OpenQueues queues, ReplicaScan scan, long diskLimitBytes) {
         this.context = context;
@@ -53,15 +53,15 @@ final class StoreMaintenance {
     void limitDisk(long bytes) {
         context.files().measure();
         diskLimitBytes = bytes;
- noteAlarm();
- }
+        noteAlarm();
+    }
 
- private synchronized void noteAlarm() {
- if (wasLowOnDisk != isLowOnDisk()) {
- wasLowOnDisk = !wasLowOnDisk;
- onAlarmChange.run();
- }
- }
+    private synchronized void noteAlarm() {
+        if (wasLowOnDisk != isLowOnDisk()) {
+            wasLowOnDisk = !wasLowOnDisk;
+            onAlarmChange.run();
+        }
+    }
 
     void run() throws IOException {
         MessageSegments segments = context.segments();
@@ -82,7 +82,7 @@ final class StoreMaintenance {
         tellOfDamage();
         check(now);
         files.check(CHECK_MILLIS);
- noteAlarm();
+        noteAlarm();
     }
 
     private void tellOfDamage() {

@@ -1,6 +1,5 @@
 package io.jumpmq.cluster.link;
 
-import io.netty.util.ReferenceCountUtil;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
@@ -16,6 +15,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
@@ -215,9 +215,9 @@ public final class FaultProxy implements AutoCloseable {
         void close() {
             caller.close();
             called.close();
- there.discard();
- back.discard();
- connections.remove(this);
+            there.discard();
+            back.discard();
+            connections.remove(this);
         }
     }
 
@@ -231,7 +231,7 @@ public final class FaultProxy implements AutoCloseable {
         private final Channel to;
         private final Queue<Held> held = new ArrayDeque<>();
         private int heldBytes;
- private boolean isDiscarding;
+        private boolean isDiscarding;
         private long lastDueNanos = System.nanoTime();
 
         Pump(Connection connection, Direction direction, Channel to) {
