@@ -36,6 +36,9 @@ final class LeaderLane implements LaneHandler {
     /** The follower is asked to flush after this much, also if no queue waits. */
     private static final long MARK_BYTES = 1 << 20;
 
+    /** By then, all nodes and routers have tried again to connect to a node that was unreachable. */
+    private static final long RECONNECT_MILLIS = Links.MAX_PAUSE_MILLIS + 250;
+
     /** A queue's mark, which is flushed when the lane is up to an offset. */
     private record Pending(long offset, int session, Safety.Mark mark) {}
 
@@ -55,6 +58,7 @@ final class LeaderLane implements LaneHandler {
     private volatile boolean isBacklogged;
 
     private int lastSession;
+    private long reconnectedAtMillis;
 
     // Offsets in all that was ever sent.
     private long sent;
@@ -113,6 +117,11 @@ final class LeaderLane implements LaneHandler {
     /** Whether the lane has closed or could not be opened, and has not opened since. */
     boolean isDown() {
         return isDown;
+    }
+
+    /** Whether the follower was unreachable so recently that other nodes may not have connected to it again. */
+    boolean hasJustReturned() {
+        return shared.loop.nowMillis() < reconnectedAtMillis;
     }
 
     /** Whether the follower is low on disk space. */
@@ -291,6 +300,9 @@ final class LeaderLane implements LaneHandler {
     private void onHello(int itsLoops) {
         Wire.require(itsLoops > 0, "a follower without loops");
         shared.loopCounts.put(node, itsLoops);
+        if (isDown) {
+            reconnectedAtMillis = shared.loop.nowMillis() + RECONNECT_MILLIS;
+        }
         isOpen = true;
         isDown = false;
         List.copyOf(followers).forEach(FollowerSession::begin);
