@@ -68,13 +68,21 @@ final class QueueClient implements SimulatedClient.Listener {
         String name = account.publish(queue.name);
         queue.published(name, persistent);
         String body = name + END_OF_NAME + ".".repeat(paddingBytes);
-        peer.publish(CHANNEL, "", queue.name, persistent ? SimulatedClient.PERSISTENT : TRANSIENT, body);
+        MessageProperties properties = persistent ? SimulatedClient.PERSISTENT : TRANSIENT;
+        if (queue.isElastic) {
+            properties = properties.with(FieldTable.of(Map.of(QueueHistory.KEY_HEADER, queue.keyOf(name))));
+        }
+        peer.publish(CHANNEL, "", queue.name, properties, body);
         return name;
     }
 
     QueueClient consume(int prefetch) {
+        return consume(prefetch, Map.of());
+    }
+
+    QueueClient consume(int prefetch, Map<String, Object> arguments) {
         peer.send(CHANNEL, new Method.BasicQos(0, prefetch, false));
-        ask(new Method.BasicConsume(queue.name, "c", false, false, false, false, FieldTable.EMPTY));
+        ask(new Method.BasicConsume(queue.name, "c", false, false, false, false, FieldTable.of(arguments)));
         return this;
     }
 
@@ -127,9 +135,10 @@ final class QueueClient implements SimulatedClient.Listener {
         return deliveries.stream().map(Delivery::name).toList();
     }
 
+    /** The delivery that keeps a message from being delivered: of that message, or in an elastic queue of its bucket. */
     Delivery holding(String name) {
         for (Delivery delivery : held.values()) {
-            if (delivery.name.equals(name)) {
+            if (queue.isElastic ? queue.bucketOf(delivery.name) == queue.bucketOf(name) : delivery.name.equals(name)) {
                 return delivery;
             }
         }
@@ -225,7 +234,7 @@ final class QueueClient implements SimulatedClient.Listener {
                 cluster.ledger.confirmed().contains(name));
         cluster.delivered(this, delivery);
         if (name.startsWith(queue.name + "-")) { // A dead letter is a new message with an old name.
-            account.delivered(name, redelivered);
+            account.delivered(name, queue.keyOf(name), redelivered);
         }
         deliveries.add(delivery);
         held.put(tag, delivery);

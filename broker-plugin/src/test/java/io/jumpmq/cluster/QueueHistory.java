@@ -1,5 +1,8 @@
 package io.jumpmq.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.ring.hash.ElasticHash;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Replica;
 import io.jumpmq.broker.catalog.ReplicaSet;
@@ -16,7 +19,13 @@ import java.util.function.Consumer;
 
 /** What the catalogs and the clients of a simulated cluster have seen of one queue. Checks that each epoch has one leader. */
 final class QueueHistory {
+    /** The header that holds a message's {@link #keyOf key} in an elastic queue. */
+    static final String KEY_HEADER = "key";
+
+    static final int BUCKETS = 16;
+
     final String name;
+    final boolean isElastic;
     final boolean isQuorum;
     final boolean refusesPublishes;
 
@@ -45,6 +54,7 @@ final class QueueHistory {
             Consumer<String> trace) {
         this.name = name;
         this.isQuorum = "quorum".equals(arguments.get("x-queue-type"));
+        this.isElastic = arguments.containsKey("x-elastic");
         this.refusesPublishes = arguments.containsKey("x-max-length");
         this.deadLetters = deadLetters;
         this.counts = counts;
@@ -133,6 +143,15 @@ final class QueueHistory {
     }
 
     // The clients.
+
+    /** Messages with one key stay in order. All messages of a plain queue have the same. */
+    String keyOf(String message) {
+        return isElastic ? "k" + Math.floorMod(message.hashCode(), 7) : "";
+    }
+
+    int bucketOf(String message) {
+        return isElastic ? ElasticHash.bucket(keyOf(message).getBytes(UTF_8), BUCKETS) : Stored.NO_BUCKET;
+    }
 
     void published(String message, boolean persistent) {
         published.add(message);

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster;
 
+import java.util.Arrays;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.jumpmq.broker.catalog.Replica;
@@ -23,7 +24,7 @@ import java.util.function.Function;
  * <ul>
  *   <li>a confirmed message that has not left for good is on every undamaged replica in sync;
  *   <li>a safe deletion is never undone, and a safe delivery count never falls;
- *   <li>a position names one message;
+ *   <li>a position names one message, which has the bucket of its key;
  *   <li>no replica holds a publish twice, or a publisher's messages out of order.
  * </ul>
  */
@@ -200,6 +201,9 @@ final class ReplicaInvariants {
             if (other != null && !other.equals(message)) {
                 throw violation(replica, "has " + message + " at the position of " + other);
             }
+            if (stored.bucket() != queue.bucketOf(message)) {
+                throw violation(replica, "has " + message + " in bucket " + stored.bucket());
+            }
             Stored twin = byName.put(message, stored);
             int dash = message.lastIndexOf('-');
             int number = Integer.parseInt(message, dash + 1, message.length(), 10);
@@ -231,7 +235,16 @@ final class ReplicaInvariants {
                         .map(replica -> describe(flushed(replica), ignored))
                         .distinct()
                         .count()
-                == 1;
+                == 1 && haveTheLeadersTable();
+    }
+
+    private boolean haveTheLeadersTable() {
+        Map<NodeId, byte[]> tables = new HashMap<>();
+        for (Replica replica : queue.isElastic ? queue.replicas() : List.<Replica>of()) {
+            tables.put(replica.node(), nodes.apply(replica.node()).disks().flushed().table(replica.storeId()));
+        }
+        byte[] leaders = tables.get(queue.leader());
+        return leaders == null || tables.values().stream().allMatch(table -> Arrays.equals(table, leaders));
     }
 
     private static List<String> describe(Map<String, Stored> messages, Collection<String> ignored) {

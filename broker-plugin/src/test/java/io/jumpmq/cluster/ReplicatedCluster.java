@@ -1,5 +1,6 @@
 package io.jumpmq.cluster;
 
+import java.util.HashMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Catalog;
@@ -251,13 +252,13 @@ final class ReplicatedCluster {
         }
     }
 
-    /** Checks that no other consumer holds the message by a claim that must have reached the leader in time. */
+    /** Checks that no other consumer holds the message, or its bucket, by a claim that must have reached the leader in time. */
     void delivered(QueueClient client, QueueClient.Delivery delivery) {
         counts.add(delivery.redelivered() ? "redeliveries" : "first deliveries");
         for (QueueClient other : clients) {
             QueueClient.Delivery held = other.queue == client.queue ? other.holding(delivery.name()) : null;
             if (held != null
-                    && held.wasConfirmed()
+                    && (held.wasConfirmed() || client.queue.isElastic)
                     && delivery.name().startsWith(client.queue.name)
                     && faults.wasCalmSince(client.queue, held.atMillis())) {
                 throw new AssertionError(client + " gets " + delivery + " while " + other + " holds " + held);
@@ -370,7 +371,7 @@ final class ReplicatedCluster {
         QueueClient publisher = connect(node, queue);
         Set<String> seen = new HashSet<>();
         Set<String> last = new HashSet<>();
-        PublishersOrder order = new PublishersOrder();
+        Map<String, PublishersOrder> orders = new HashMap<>();
         ReplicaInvariants invariants = queues.get(queue);
         for (long end = nowMillis() + 30_000; last.isEmpty() || !isEmpty(queue) || !publisher.isAnswered(); ) {
             assertThat(nowMillis())
@@ -383,7 +384,7 @@ final class ReplicatedCluster {
             for (QueueClient.Delivery delivery : consumer.held()) {
                 String name = delivery.name();
                 if (name.startsWith(queue.name + "-")) {
-                    order.expectNext(name);
+                    orders.computeIfAbsent(queue.keyOf(name), key -> new PublishersOrder()).expectNext(name);
                     assertThat(invariants.isSafelyDeleted(name))
                             .as("%s is delivered after its deletion was safe", name)
                             .isFalse();

@@ -53,9 +53,11 @@ final class ReplicationStory extends Story {
     private ClusteredNode victim;
 
     private boolean hasWiped;
+    private final boolean isElastic;
 
     ReplicationStory(long seed) {
         super(seed);
+        isElastic = seed % 3 == 0;
         cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
     }
 
@@ -96,11 +98,22 @@ final class ReplicationStory extends Story {
 
     private void declareQueues() {
         for (int i = random.nextInt(2); i >= 0; i--) {
-            declare("quorum" + i, quorumArguments());
+            declare("quorum" + i, withElasticity(quorumArguments()));
         }
         if (events.contains(Event.MOVE)) {
-            declare("classic", Map.of());
+            declare("classic", withElasticity(new HashMap<>()));
         }
+    }
+
+    private Map<String, Object> withElasticity(Map<String, Object> arguments) {
+        if (isElastic) {
+            arguments.remove("x-single-active-consumer");
+            arguments.put("x-elastic", true);
+            arguments.put("x-elastic-buckets", QueueHistory.BUCKETS);
+            arguments.put("x-hash-header", QueueHistory.KEY_HEADER);
+            arguments.put("x-member-grace", oneIn(3) ? 300 : 0);
+        }
+        return arguments;
     }
 
     private QueueHistory declare(String name, Map<String, Object> arguments) {
@@ -197,8 +210,14 @@ final class ReplicationStory extends Story {
         } else if (oneIn(12)) {
             traced("purges", cluster.connect(node, queue)).purge();
         } else {
-            consumers.add(traced("consumes", cluster.connect(node, queue)).consume(1 + random.nextInt(8)));
+            consumers.add(traced("consumes", cluster.connect(node, queue)).consume(1 + random.nextInt(8), memberArguments()));
         }
+    }
+
+    private Map<String, Object> memberArguments() {
+        return isElastic && oneIn(2)
+                ? Map.of("x-member-id", "m" + random.nextInt(3), "x-weight", 1 + random.nextInt(3))
+                : Map.of();
     }
 
     private QueueClient traced(String action, QueueClient client) {

@@ -1,5 +1,7 @@
 package io.jumpmq.simulation;
 
+import java.util.HashMap;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
@@ -29,7 +31,7 @@ public final class ConfirmLedger {
     public final class Account {
         private final int number = ++clients;
         private final UnconfirmedMessages unconfirmed = new UnconfirmedMessages();
-        private final PublishersOrder firstDeliveries = new PublishersOrder();
+        private final Map<String, PublishersOrder> firstDeliveries = new HashMap<>();
 
         private Account() {}
 
@@ -61,12 +63,17 @@ public final class ConfirmLedger {
 
         /** A delivery without the redelivered flag must be the message's first, and keep its publisher's order. */
         public void delivered(String name, boolean redelivered) {
+            delivered(name, "", redelivered);
+        }
+
+        /** The same for a queue that keeps the order only within each key. */
+        public void delivered(String name, String key, boolean redelivered) {
             assertThat(published.contains(name)).as("%s was published", name).isTrue();
             if (!redelivered) {
                 assertThat(delivered.add(name))
                         .as("%s is delivered for the first time", name)
                         .isTrue();
-                firstDeliveries.expectNext(name);
+                firstDeliveries.computeIfAbsent(key, unused -> new PublishersOrder()).expectNext(name);
             }
         }
     }

@@ -36,6 +36,11 @@ public final class FlushedMessages {
         return queues.computeIfAbsent(storeId, this::read);
     }
 
+    /** The assignment table of one replica; null if it has none. */
+    public byte[] table(long storeId) {
+        return log.index().recovered(storeId).table();
+    }
+
     private List<Stored> read(long storeId) {
         synchronized (READER) {
             return READER.read(log.find(storeId, 0, Priorities.ALL, Integer.MAX_VALUE, Integer.MAX_VALUE))

@@ -1,5 +1,7 @@
 package io.jumpmq.cluster.failover;
 
+import io.jumpmq.value.MessageProperties;
+import java.util.Map;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.cluster.ThreeBrokers;
 import io.jumpmq.simulation.SimulatedClient;
@@ -51,6 +53,12 @@ final class RecordingClient implements SimulatedClient.Listener {
         return this;
     }
 
+    /** Subscribes with arguments and without a prefetch limit. */
+    RecordingClient join(String queue, Map<String, Object> arguments) {
+        call(new Method.BasicConsume(queue, "c", false, false, false, false, FieldTable.of(arguments)), Method.BasicConsumeOk.class);
+        return this;
+    }
+
     static Method consumeMethod(String queue, String tag, boolean noAck, boolean exclusive) {
         return new Method.BasicConsume(queue, tag, false, noAck, exclusive, false, FieldTable.EMPTY);
     }
@@ -78,8 +86,12 @@ final class RecordingClient implements SimulatedClient.Listener {
     }
 
     RecordingClient publish(String queue, List<String> bodies) {
+        return publish(queue, bodies, SimulatedClient.PERSISTENT);
+    }
+
+    RecordingClient publish(String queue, List<String> bodies, MessageProperties properties) {
         for (String body : bodies) {
-            peer.publish(1, "", queue, SimulatedClient.PERSISTENT, body);
+            peer.publish(1, "", queue, properties, body);
             if (confirms) {
                 unconfirmed.add(++published);
             }

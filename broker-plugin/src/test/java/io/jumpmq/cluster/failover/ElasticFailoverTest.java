@@ -1,0 +1,225 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.value.LongString;
+import static io.jumpmq.cluster.ThreeBrokers.LEADER;
+import static io.jumpmq.cluster.ThreeBrokers.STABLE;
+import static io.jumpmq.cluster.ThreeBrokers.THIRD;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** Members of an elastic queue keep their keys, and holders their buckets, while the queue changes its leader. */
+class ElasticFailoverTest extends FailoverScenario {
+    private static final int KEYS = 60;
+    private static final Map<String, Object> ELASTIC = Map.of("x-elastic", true, "x-hash-header", "key");
+
+    private final Map<String, RecordingClient> members = new TreeMap<>();
+    private int round;
+
+    private RecordingClient join(String label, int node, Map<String, Object> arguments) {
+        members.put(label, connect(node).join(Q, arguments));
+        return members.get(label);
+    }
+
+    private void leave(String label) {
+        members.remove(label).peer.hangUp();
+        cluster.run(50);
+    }
+
+    /** Leaves a table that members who join afresh would not get. */
+    private void joinWithAHistory() {
+        join("first", THIRD, Map.of("x-weight", 5));
+        join("anonymous", STABLE, Map.of());
+        join("named", THIRD, Map.of("x-member-id", "named", "x-weight", 2));
+        join("heavy", THIRD, Map.of("x-weight", 3));
+        leave("first");
+    }
+
+    /** Publishes "KEY/ROUND" for each key. */
+    private RecordingClient publishRound(RecordingClient publisher) {
+        round++;
+        for (int key = 0; key < KEYS; key++) {
+            FieldTable headers = FieldTable.of(Map.of("key", "k" + key));
+            publisher.publish(Q, List.of(key + "/" + round), SimulatedClient.PERSISTENT.with(headers));
+        }
+        return publisher;
+    }
+
+    /** Sends and acknowledges a round, and returns which member received each key. */
+    private Map<String, String> owners() {
+        publishRound(connect().confirming()).awaitConfirms();
+        Map<String, String> owners = new HashMap<>();
+        cluster.await("a message for each key", () -> {
+            members.forEach((label, member) -> {
+                member.bodies().forEach(body -> owners.put(body.split("/")[0], label));
+                member.deliveries.forEach(delivery -> member.send(new Method.BasicAck(delivery.tag(), false)));
+                member.deliveries.clear();
+            });
+            return owners.size() == KEYS;
+        });
+        cluster.run(1_200); // The table is saved once a second.
+        return owners;
+    }
+
+    @Test
+    void membersKeepTheirKeysThroughABrokenLaneAFailoverAndAHandOver() throws IOException {
+        cluster.declareQuorum(Q, ELASTIC);
+        joinWithAHistory();
+        Map<String, String> before = owners();
+        assertThat(before.values().stream().filter("heavy"::equals).count())
+                .isGreaterThan(2 * before.values().stream().filter("anonymous"::equals).count());
+
+        cluster.breakLanes(THIRD, LEADER);
+        assertThat(owners()).isEqualTo(before);
+
+        cluster.crash(LEADER);
+        cluster.awaitFailover(Q);
+        assertThat(owners()).isEqualTo(before);
+
+        join("late", STABLE, Map.of()); // The node that is down gets this table only by catching up.
+        before = owners();
+        cluster.start(LEADER);
+        cluster.await("three replicas", () -> cluster.queue(STABLE, Q).replicas().inSync().size() == 3);
+        cluster.beginHandOver(Q, LEADER);
+        cluster.await("the hand-over", () -> cluster.isLedBy(Q, LEADER));
+        assertThat(owners()).isEqualTo(before);
+        assertThat(members.values()).allMatch(member -> member.failures().isEmpty());
+    }
+
+    @Test
+    void onlyTheKeysOfAMemberOnTheLostNodeMove() {
+        cluster.declareQuorum(Q, ELASTIC);
+        join("lost", LEADER, Map.of());
+        joinWithAHistory();
+        Map<String, String> kept = owners();
+        assertThat(kept.values().removeIf("lost"::equals)).isTrue();
+
+        members.remove("lost");
+        cluster.crash(LEADER);
+        cluster.awaitFailover(Q);
+
+        assertThat(owners()).containsAllEntriesOf(kept);
+    }
+
+    @Test
+    void aClassicQueueTakesItsTableAndItsHoldersAlong() {
+        cluster.declare(LEADER, Q, false, ELASTIC);
+        joinWithAHistory();
+        Map<String, String> before = owners();
+        move(THIRD);
+        assertThat(owners()).isEqualTo(before);
+
+        List.copyOf(members.keySet()).forEach(this::leave);
+        expectHoldersToOutlast(() -> move(STABLE));
+    }
+
+    private void move(int to) {
+        cluster.beginMove(Q, to);
+        cluster.await("the move", () -> cluster.isLedBy(Q, to));
+    }
+
+    @Test
+    void aNewLeaderKeepsBucketsWithTheirHolders() {
+        cluster.declareQuorum(Q, ELASTIC);
+        expectHoldersToOutlast(() -> {
+            cluster.crash(LEADER);
+            cluster.awaitFailover(Q);
+        });
+    }
+
+    private void expectHoldersToOutlast(Runnable changeOfLeader) {
+        RecordingClient holder = join("holder", THIRD, Map.of());
+        publishRound(publishRound(connect().confirming())).awaitConfirms();
+        cluster.run(200);
+        List<String> held = holder.bodies();
+        holder.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
+        RecordingClient next = join("next", STABLE, Map.of());
+
+        changeOfLeader.run();
+        cluster.run(1_500);
+        assertThat(next.deliveries).isEmpty();
+
+        holder.ackAll();
+        next.awaitDeliveries(held.size());
+        assertThat(next.bodies()).doesNotContainAnyElementsOf(held);
+    }
+
+    @Test
+    void aMessageThatTheNewLeaderLacksStillHoldsItsBucketAndCannotBeCommitted() {
+        cluster.declareQuorum(Q, ELASTIC);
+        cluster.declare(STABLE, "busy", false, Map.of("x-queue-type", "quorum")); // So the third node takes over.
+        RecordingClient holder = join("holder", STABLE, Map.of());
+        holder.call(new Method.TxSelect(), Method.TxSelectOk.class);
+        cluster.cut(LEADER, THIRD);
+        publishRound(connect(LEADER));
+        cluster.run(100);
+        assertThat(holder.deliveries).isNotEmpty();
+        holder.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
+        cluster.crash(LEADER);
+        cluster.awaitFailover(Q);
+        assertThat(cluster.isLedBy(Q, THIRD)).isTrue();
+
+        RecordingClient next = join("next", THIRD, Map.of());
+        publishRound(connect().confirming()).awaitConfirms();
+        cluster.run(1_500);
+        assertThat(next.deliveries).isEmpty();
+
+        holder.ackAll();
+        holder.send(new Method.TxCommit());
+        assertThat(holder.await(Method.ChannelClose.class).replyText()).contains("partial tx completion");
+        next.awaitDeliveries(holder.deliveries.size());
+        assertThat(next.bodies()).allMatch(body -> body.endsWith("/2"));
+    }
+
+    @Test
+    void theNodeOfAConsumerLearnsWhetherItStandsBy() {
+        cluster.declare(LEADER, Q, false, ELASTIC);
+        join("active", THIRD, Map.of("x-member-id", "m"));
+        join("standby", STABLE, Map.of("x-member-id", "m"));
+        QueuePort port = cluster.queue(STABLE, Q).port();
+        long firstConsumer = cluster.node(STABLE).loops().size();
+        cluster.run(1_200);
+        assertThat(port.serves(firstConsumer)).isFalse();
+
+        leave("active");
+        cluster.run(1_200);
+        assertThat(port.serves(firstConsumer)).isTrue();
+    }
+
+    @Test
+    void anInvalidMemberOptionClosesOnlyItsChannelAndOnlyOnAnElasticQueue() {
+        cluster.declare(LEADER, Q, false, ELASTIC);
+        cluster.declare(LEADER, "plain", false, Map.of());
+        join("longest", STABLE, Map.of("x-member-id", "é".repeat(127) + "x", "x-weight", 10_000L));
+        expectRefusal("x-weight", 0, "from 1 to 10000, got 0");
+        expectRefusal("x-weight", 10_001, "got 10001");
+        expectRefusal("x-weight", (1L << 32) + 1, "got 4294967297");
+        expectRefusal("x-weight", 1.5, "another type");
+        expectRefusal("x-weight", "2", "another type");
+        expectRefusal("x-member-id", 7, "expected a string");
+        expectRefusal("x-member-id", "", "1 to 255 bytes, got 0");
+        expectRefusal("x-member-id", "é".repeat(128), "got 256");
+        expectRefusal("x-member-id", "a\nb", "control characters");
+        expectRefusal("x-member-id", new LongString(new byte[] {(byte) 0xff}), "UTF-8");
+        expectRefusal("x-member-id", "amq.member-1", "reserved");
+        assertThat(owners().values()).containsOnly("longest");
+    }
+
+    private void expectRefusal(String name, Object value, String reason) {
+        RecordingClient client = connect().join("plain", Map.of(name, value));
+        client.send(new Method.BasicConsume(Q, "d", false, false, false, false, FieldTable.of(Map.of(name, value))));
+        Method.ChannelClose close = client.await(Method.ChannelClose.class);
+        assertThat(close.replyCode()).isEqualTo(406);
+        assertThat(close.replyText()).contains("invalid arg '" + name + "' for queue 'q'", reason);
+        assertThat(client.failures()).containsExactly(close);
+    }
+}
