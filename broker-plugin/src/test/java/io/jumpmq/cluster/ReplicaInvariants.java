@@ -1,6 +1,5 @@
 package io.jumpmq.cluster;
 
-import java.util.Arrays;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.jumpmq.broker.catalog.Replica;
@@ -9,6 +8,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.simulation.EventCounts;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -232,16 +232,19 @@ final class ReplicaInvariants {
         Set<String> ignored = new HashSet<>();
         damaged.values().forEach(ignored::addAll);
         return queue.replicas().stream()
-                        .map(replica -> describe(flushed(replica), ignored))
-                        .distinct()
-                        .count()
-                == 1 && haveTheLeadersTable();
+                                .map(replica -> describe(flushed(replica), ignored))
+                                .distinct()
+                                .count()
+                        == 1
+                && haveTheLeadersTable();
     }
 
     private boolean haveTheLeadersTable() {
         Map<NodeId, byte[]> tables = new HashMap<>();
         for (Replica replica : queue.isElastic ? queue.replicas() : List.<Replica>of()) {
-            tables.put(replica.node(), nodes.apply(replica.node()).disks().flushed().table(replica.storeId()));
+            tables.put(
+                    replica.node(),
+                    nodes.apply(replica.node()).disks().flushed().table(replica.storeId()));
         }
         byte[] leaders = tables.get(queue.leader());
         return leaders == null || tables.values().stream().allMatch(table -> Arrays.equals(table, leaders));

@@ -1,6 +1,5 @@
 package io.jumpmq.cluster;
 
-import java.util.HashMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Catalog;
@@ -21,6 +20,7 @@ import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -384,7 +384,8 @@ final class ReplicatedCluster {
             for (QueueClient.Delivery delivery : consumer.held()) {
                 String name = delivery.name();
                 if (name.startsWith(queue.name + "-")) {
-                    orders.computeIfAbsent(queue.keyOf(name), key -> new PublishersOrder()).expectNext(name);
+                    orders.computeIfAbsent(queue.keyOf(name), key -> new PublishersOrder())
+                            .expectNext(name);
                     assertThat(invariants.isSafelyDeleted(name))
                             .as("%s is delivered after its deletion was safe", name)
                             .isFalse();

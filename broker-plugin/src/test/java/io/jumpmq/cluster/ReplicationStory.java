@@ -210,7 +210,8 @@ final class ReplicationStory extends Story {
         } else if (oneIn(12)) {
             traced("purges", cluster.connect(node, queue)).purge();
         } else {
-            consumers.add(traced("consumes", cluster.connect(node, queue)).consume(1 + random.nextInt(8), memberArguments()));
+            consumers.add(
+                    traced("consumes", cluster.connect(node, queue)).consume(1 + random.nextInt(8), memberArguments()));
         }
     }
 

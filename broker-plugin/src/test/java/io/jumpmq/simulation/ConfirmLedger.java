@@ -1,12 +1,12 @@
 package io.jumpmq.simulation;
 
-import java.util.HashMap;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -73,7 +73,9 @@ public final class ConfirmLedger {
                 assertThat(delivered.add(name))
                         .as("%s is delivered for the first time", name)
                         .isTrue();
-                firstDeliveries.computeIfAbsent(key, unused -> new PublishersOrder()).expectNext(name);
+                firstDeliveries
+                        .computeIfAbsent(key, unused -> new PublishersOrder())
+                        .expectNext(name);
             }
         }
     }

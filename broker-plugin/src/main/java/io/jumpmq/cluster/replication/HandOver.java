@@ -77,9 +77,12 @@ final class HandOver {
     private void begin(NodeId successor) {
         leadership.reviewSoon();
         long now = shared.loop.nowMillis();
-        // A new leader waits only for the resumptions of connected nodes, and would deliver again what the others' consumers hold.
-        boolean isEarly = Objects.requireNonNull(leadership.session(successor)).lane().hasJustReturned();
-        if (isEarly || now < retryAtMillis
+        // A new leader waits only for the resumptions of connected nodes, and would deliver again what the others'
+        // consumers hold.
+        boolean isEarly =
+                Objects.requireNonNull(leadership.session(successor)).lane().hasJustReturned();
+        if (isEarly
+                || now < retryAtMillis
                 || !serving.mayResign()
                 || shared.node.commands().isCutOff()) {
             return;

@@ -1,15 +1,15 @@
 package io.jumpmq.cluster.failover;
 
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.value.LongString;
 import static io.jumpmq.cluster.ThreeBrokers.LEADER;
 import static io.jumpmq.cluster.ThreeBrokers.STABLE;
 import static io.jumpmq.cluster.ThreeBrokers.THIRD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -76,7 +76,8 @@ class ElasticFailoverTest extends FailoverScenario {
         joinWithAHistory();
         Map<String, String> before = owners();
         assertThat(before.values().stream().filter("heavy"::equals).count())
-                .isGreaterThan(2 * before.values().stream().filter("anonymous"::equals).count());
+                .isGreaterThan(
+                        2 * before.values().stream().filter("anonymous"::equals).count());
 
         cluster.breakLanes(THIRD, LEADER);
         assertThat(owners()).isEqualTo(before);
@@ -88,7 +89,9 @@ class ElasticFailoverTest extends FailoverScenario {
         join("late", STABLE, Map.of()); // The node that is down gets this table only by catching up.
         before = owners();
         cluster.start(LEADER);
-        cluster.await("three replicas", () -> cluster.queue(STABLE, Q).replicas().inSync().size() == 3);
+        cluster.await(
+                "three replicas",
+                () -> cluster.queue(STABLE, Q).replicas().inSync().size() == 3);
         cluster.beginHandOver(Q, LEADER);
         cluster.await("the hand-over", () -> cluster.isLedBy(Q, LEADER));
         assertThat(owners()).isEqualTo(before);

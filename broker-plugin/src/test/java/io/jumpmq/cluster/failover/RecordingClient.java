@@ -1,14 +1,14 @@
 package io.jumpmq.cluster.failover;
 
-import io.jumpmq.value.MessageProperties;
-import java.util.Map;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.cluster.ThreeBrokers;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -55,7 +55,9 @@ final class RecordingClient implements SimulatedClient.Listener {
 
     /** Subscribes with arguments and without a prefetch limit. */
     RecordingClient join(String queue, Map<String, Object> arguments) {
-        call(new Method.BasicConsume(queue, "c", false, false, false, false, FieldTable.of(arguments)), Method.BasicConsumeOk.class);
+        call(
+                new Method.BasicConsume(queue, "c", false, false, false, false, FieldTable.of(arguments)),
+                Method.BasicConsumeOk.class);
         return this;
     }
 
