@@ -60,7 +60,7 @@ class ElasticFailoverTest extends FailoverScenario {
         Map<String, String> owners = new HashMap<>();
         cluster.await("a message for each key", () -> {
             members.forEach((label, member) -> {
-                member.bodies().forEach(body -> owners.put(body.split("/")[0], label));
+                member.bodies().forEach(body -> owners.put(body.substring(0, body.indexOf('/')), label));
                 member.deliveries.forEach(delivery -> member.send(new Method.BasicAck(delivery.tag(), false)));
                 member.deliveries.clear();
             });
