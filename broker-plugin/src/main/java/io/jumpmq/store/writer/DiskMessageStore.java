@@ -98,13 +98,22 @@ public final class DiskMessageStore implements MessageStore {
         writer.ask(request);
     }
 
-    /** Logs the messages that were quarantined before this start. */
+    /** Logs the messages that were quarantined before this start, and the tables that it could not read. */
     public void logQuarantined() {
         for (DamagedMessage message : segments.index().quarantine().news()) {
             LOG.warn(
                     "An unreadable message is still quarantined: {}. Purge the queue to discard it",
                     queues.describe(message));
         }
+        segments.index()
+                .tables()
+                .lost()
+                .forEach((queue, table) -> LOG.warn(
+                        "Cannot read the assignment table of {} in messages/{} at offset {}. No message is lost, but the queue assigns its"
+                                + " keys anew. Check the disk",
+                        queues.describe(queue),
+                        table.segment(),
+                        table.offset()));
     }
 
     public void startThreads() {
