@@ -9,6 +9,7 @@ import { KeyTester } from "./ring-keys.js";
 
 const STATES = { active: "good", absent: "change" };
 const MOST_ROWS = 200;
+const MOST_HAND_OVERS = 10;
 const UNAVAILABLE = 503;
 
 const asDestination = member => ({ destination: member.id, destination_type: "member", weight: member.buckets, share: member.share });
@@ -152,7 +153,7 @@ export class ElasticMembers {
                     "p",
                     { class: "muted" },
                     `Buckets that wait: ${count(buckets_waiting)}. A new owner starts when the holder has settled its deliveries.`,
-                    buckets_waiting > hand_overs.length && ` These ${hand_overs.length} have waited longest.`,
+                    buckets_waiting > MOST_HAND_OVERS && ` These ${MOST_HAND_OVERS} have waited longest.`,
                 ),
             table({
                 caption: "Hand-overs that wait",
@@ -162,7 +163,7 @@ export class ElasticMembers {
                     owner,
                     { title: "Waited", numeric: true, cell: row => duration(row.waited_milliseconds) },
                 ],
-                rows: hand_overs,
+                rows: hand_overs.slice(0, MOST_HAND_OVERS),
                 key: row => row.bucket,
             }),
         );
