@@ -75,6 +75,11 @@
           <artifactId>guava</artifactId>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>com.rabbitmq</groupId>
+          <artifactId>amqp-client</artifactId>
+          <scope>test</scope>
+        </dependency>
       </dependencies>
       <build>
         <plugins>
