@@ -1,0 +1,136 @@
+package io.jumpmq.app;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.ShutdownSignalException;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.springframework.amqp.core.AcknowledgeMode;
+import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
+import org.springframework.amqp.rabbit.connection.ChannelProxy;
+import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
+import org.springframework.amqp.rabbit.listener.api.ChannelAwareMessageListener;
+
+/** One consumer of {@link ElasticClientsIT}, with its own connection. */
+final class ElasticConsumer {
+    static final Path NODE_MODULES = Path.of(System.getProperty("clients.node.modules", "target/node_modules"))
+            .toAbsolutePath();
+
+    private static final Path PROGRAMS = Path.of("src", "test", "resources", "clients");
+    private static final int PREFETCH = 20;
+
+    enum Library {
+        JAVA,
+        SPRING,
+        PIKA,
+        AMQPLIB,
+        PROTON
+    }
+
+    final String name;
+    final NodeProcess node;
+
+    private final String queue;
+    private final ProcessingLog log;
+    private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+    private final AutoCloseable client;
+
+    ElasticConsumer(Library library, int number, NodeProcess node, String queue, ProcessingLog log) throws Exception {
+        this.name = library + "-" + number;
+        this.node = node;
+        this.queue = queue;
+        this.log = log;
+        String python = PROGRAMS.resolve("elastic_consumer.py").toString();
+        this.client = switch (library) {
+            case JAVA -> startJava();
+            case SPRING -> startSpring();
+            case PIKA -> startProcess(Installed.python(), python, "pika");
+            case PROTON -> startProcess(Installed.python(), python, "proton");
+            case AMQPLIB ->
+                startProcess("node", PROGRAMS.resolve("elastic_consumer.js").toString());
+        };
+    }
+
+    /** Closes a client in this process in an orderly way. Kills any other. */
+    void stop() throws Exception {
+        client.close();
+    }
+
+    /** Ends the connection without a word to the broker. */
+    void kill() throws Exception {
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+        client.close();
+    }
+
+    private ConnectionFactory factory() {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setHost("127.0.0.1");
+        factory.setPort(node.amqpPort());
+        factory.setAutomaticRecoveryEnabled(false);
+        factory.setSocketConfigurator(factory.getSocketConfigurator().andThen(sockets::add));
+        return factory;
+    }
+
+    private AutoCloseable startJava() throws Exception {
+        Channel channel = factory().newConnection().createChannel();
+        channel.basicQos(PREFETCH);
+        channel.basicConsume(
+                queue,
+                false,
+                (tag, delivery) -> process(channel, delivery.getEnvelope().getDeliveryTag(), delivery.getBody()),
+                tag -> {});
+        return channel.getConnection()::abort;
+    }
+
+    /** The listener hands each delivery to a thread pool, which keeps no order. */
+    private AutoCloseable startSpring() {
+        ExecutorService pool = Executors.newFixedThreadPool(4);
+        CachingConnectionFactory factory = new CachingConnectionFactory(factory());
+        SimpleMessageListenerContainer container = new SimpleMessageListenerContainer(factory);
+        container.setQueueNames(queue);
+        container.setPrefetchCount(PREFETCH);
+        container.setAcknowledgeMode(AcknowledgeMode.MANUAL);
+        container.setReceiveTimeout(50);
+        container.setShutdownTimeout(100);
+        container.setMessageListener((ChannelAwareMessageListener) (message, proxy) -> {
+            Channel channel = ((ChannelProxy) proxy).getTargetChannel(); // The proxy would reconnect after a kill.
+            pool.execute(() -> process(channel, message.getMessageProperties().getDeliveryTag(), message.getBody()));
+        });
+        container.afterPropertiesSet();
+        container.start();
+        return () -> {
+            container.stop();
+            pool.shutdown();
+            factory.destroy();
+        };
+    }
+
+    private void process(Channel channel, long tag, byte[] body) {
+        try {
+            if (log.process(name, body)) {
+                channel.basicAck(tag, false);
+            } else {
+                channel.basicNack(tag, false, true);
+            }
+        } catch (IOException | ShutdownSignalException e) {
+            // The connection has ended, so the broker delivers the message again.
+        }
+    }
+
+    private AutoCloseable startProcess(String... program) throws IOException {
+        List<String> command = new ArrayList<>(List.of(program));
+        command.addAll(List.of(Integer.toString(node.amqpPort()), queue, name, log.file.toString()));
+        ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+        builder.environment().put("NODE_PATH", NODE_MODULES.toString());
+        Process process = builder.start();
+        return () -> process.destroyForcibly().waitFor();
+    }
+}

@@ -1,0 +1,81 @@
+package io.jumpmq.app;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * A file to which consumers in any process append {@code CONSUMER ack|nack KEY NUMBER} before they settle a delivery.
+ * Appends are atomic, so the file has the true order of processing, and a killed consumer loses no line.
+ */
+final class ProcessingLog {
+    final Path file;
+
+    private final Map<String, Integer> nextByKey = new HashMap<>();
+    private final Set<String> consumers = new HashSet<>();
+    private long offset;
+    int processed;
+    int nacks;
+    int duplicates;
+
+    ProcessingLog(Path file) throws IOException {
+        this.file = Files.createFile(file);
+    }
+
+    /** For consumers in this process, on any thread. Returns whether to acknowledge. */
+    boolean process(String consumer, byte[] body) {
+        boolean accepted = ThreadLocalRandom.current().nextInt(100) > 0;
+        String line = consumer + (accepted ? " ack " : " nack ") + new String(body, US_ASCII) + "\n";
+        try {
+            Files.writeString(file, line, StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return accepted;
+    }
+
+    /** Reads the new lines, and fails if a message was delivered before its key's previous one had been processed. */
+    ProcessingLog check() {
+        try (InputStream in = Files.newInputStream(file)) {
+            in.skipNBytes(offset);
+            String text = new String(in.readAllBytes(), US_ASCII);
+            String whole = text.substring(0, text.lastIndexOf('\n') + 1);
+            offset += whole.length();
+            whole.lines().forEach(this::check);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return this;
+    }
+
+    private void check(String line) {
+        String[] fields = line.split(" ");
+        int number = Integer.parseInt(fields[3]);
+        int next = nextByKey.getOrDefault(fields[2], 0);
+        assertThat(number).as("out of order: %s", line).isLessThanOrEqualTo(next);
+        consumers.add(fields[0]);
+        if (fields[1].equals("nack")) {
+            nacks++;
+        } else if (number < next) {
+            duplicates++;
+        } else {
+            nextByKey.put(fields[2], next + 1);
+            processed++;
+        }
+    }
+
+    boolean hasLinesOf(String consumer) {
+        return consumers.contains(consumer);
+    }
+}
