@@ -4,6 +4,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
+import java.util.Map;
 
 /** The README's Java, so that it compiles and runs. */
 final class ReadmeExample {
@@ -15,6 +16,12 @@ final class ReadmeExample {
         channel.queueBind("q1", "orders", "1");
         channel.queueBind("q2", "orders", "3");
         channel.queueBind("q1", "orders", "2");
+        // End.
+    }
+
+    static void declareElastic(Channel channel) throws Exception {
+        // README
+        channel.queueDeclare("jobs", true, false, false, Map.of("x-elastic", true, "x-hash-header", "customer"));
         // End.
     }
 

@@ -31,10 +31,10 @@ class ReadmeJavaTest {
             int next = rest.indexOf("// README");
             i = next < 0 ? -1 : i + 1 + next;
         }
-        assertThat(blocks).isEqualTo(2);
+        assertThat(blocks).isEqualTo(3);
         assertThat(readme.stream().filter(line -> line.startsWith("channel.") || line.startsWith("try (")))
                 .as("lines of Java")
-                .hasSize(5);
+                .hasSize(6);
     }
 
     @Test
@@ -44,6 +44,7 @@ class ReadmeJavaTest {
             channel.queueDeclare("q1", false, true, true, null);
             channel.queueDeclare("q2", false, true, true, null);
             ReadmeExample.spread(channel);
+            ReadmeExample.declareElastic(channel);
             channel.confirmSelect();
             for (int i = 0; i < 500; i++) {
                 channel.basicPublish("orders", "order-" + i, null, new byte[0]);

@@ -58,7 +58,8 @@ public final class ElasticMembers {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(arguments[1]);
         factory.setAutomaticRecoveryEnabled(false);
-        int[] sizes = Arrays.stream(arguments).skip(2).mapToInt(Integer::parseInt).toArray();
+        int[] sizes =
+                Arrays.stream(arguments).skip(2).mapToInt(Integer::parseInt).toArray();
         try (Connection connection = factory.newConnection()) {
             ElasticMembers queue = new ElasticMembers(connection, arguments[0], sizes[0]);
             switch (arguments[0]) {
@@ -80,7 +81,9 @@ public final class ElasticMembers {
             join(member, true);
         }
         int[] restarted = observeOwners();
-        print("rolling restart of 12 named members: %d of %d keys have another member", moved(twelve, restarted, -1), twelve.length);
+        print(
+                "rolling restart of 12 named members: %d of %d keys have another member",
+                moved(twelve, restarted, -1), twelve.length);
         leave(5);
         printMovement("12 to 11 consumers", restarted, observeOwners(), 5);
         join(5, true);
@@ -111,7 +114,12 @@ public final class ElasticMembers {
         for (int member = 1; member < MEMBERS; member++) {
             leave(member);
         }
-        publish(IntStream.range(0, observed.length).filter(key -> observed[key] == 0).toArray(), backlog, bytes);
+        publish(
+                IntStream.range(0, observed.length)
+                        .filter(key -> observed[key] == 0)
+                        .toArray(),
+                backlog,
+                bytes);
         print("stalled");
         TimeUnit.HOURS.sleep(1); // The script ends this process.
     }
@@ -167,7 +175,9 @@ public final class ElasticMembers {
                 named ? Map.of("x-member-id", "pod-" + member) : Map.of(),
                 (tag, delivery) -> {
                     if (!isStalled) {
-                        owners[Integer.parseInt(delivery.getEnvelope().getRoutingKey().substring("key-".length()))] = member;
+                        owners[
+                                Integer.parseInt(
+                                        delivery.getEnvelope().getRoutingKey().substring("key-".length()))] = member;
                         channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
                         arrivals.release();
                     }
@@ -183,7 +193,8 @@ public final class ElasticMembers {
     private int[] observeOwners() throws Exception {
         publish(IntStream.range(0, owners.length).toArray(), owners.length, 0);
         if (!arrivals.tryAcquire(owners.length, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-            throw new TimeoutException("only " + arrivals.availablePermits() + " of " + owners.length + " keys arrived");
+            throw new TimeoutException(
+                    "only " + arrivals.availablePermits() + " of " + owners.length + " keys arrived");
         }
         return owners.clone();
     }
