@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ElasticClientsIT {
     private static final String QUEUE = "orders";
+    private static final List<Library> LIBRARIES = List.of(Library.values());
     private static final int FEWEST = 4;
     private static final int MOST = 24;
     private static final int KEYS = 300;
@@ -122,7 +123,7 @@ class ElasticClientsIT {
     private void scaleUp() throws Exception {
         while (consumers.size() < MOST) {
             for (int joined = 0; joined < FEWEST; joined++, started++) {
-                Library library = Library.values()[started % Library.values().length];
+                Library library = LIBRARIES.get(started % LIBRARIES.size());
                 consumers.add(new ElasticConsumer(library, started, nodes.get(started % nodes.size()), QUEUE, log));
             }
             NodeProcess.await("every consumer gets a message", () -> {

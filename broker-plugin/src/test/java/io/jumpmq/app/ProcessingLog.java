@@ -60,7 +60,7 @@ final class ProcessingLog {
     }
 
     private void check(String line) {
-        String[] fields = line.split(" ");
+        String[] fields = line.split(" ", -1);
         int number = Integer.parseInt(fields[3]);
         int next = nextByKey.getOrDefault(fields[2], 0);
         assertThat(number).as("out of order: %s", line).isLessThanOrEqualTo(next);
