@@ -96,8 +96,10 @@ reassign() {
 
 # Each part has a fresh broker.
 for part; do
+    if [ -d "$folder/n$alone" ]; then
+        end "$alone"
+        rm -r "${folder:?}/n$alone"
+    fi
     JUMPMQ_JAVA_OPTS=-Xmx512m begin_alone
     "$part"
-    end "$alone"
-    rm -r "${folder:?}/n$alone"
 done
