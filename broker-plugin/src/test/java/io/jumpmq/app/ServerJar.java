@@ -65,7 +65,7 @@ public final class ServerJar {
             for (int i = 0; i < queues.size(); i++) {
                 declare(nodes.get(i / 2), queues.get(i));
             }
-            ClusterLoad load = new ClusterLoad(nodes, "ring", queues);
+            ClusterLoad load = new ClusterLoad(nodes, "ring", queues, true);
             load.awaitProgress();
             first.get("queues");
             load.check();
