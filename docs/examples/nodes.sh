@@ -7,7 +7,7 @@ folder=$(mktemp -d)
 
 cleanup() {
     trap - EXIT INT TERM
-    for file in "$folder"/*.pid; do kill "$(cat "$file")" 2>/dev/null || true; done
+    for file in "$folder"/*.pid; do kill "$(cat "$file" 2>/dev/null)" 2>/dev/null || true; done
     wait
     rm -rf "$folder"
 }

@@ -19,13 +19,22 @@ public final class Main {
         shortenDnsCache();
         ConsoleLog.open();
         Console console = Console.ofProcess();
-        System.exit(run(console, commands(console), arguments));
+        System.exit(run(console, commandsFor(console, arguments), arguments));
     }
 
     /** Nodes come back at new addresses, and the JVM would remember an old one for 30 s. It reads these once, at its first lookup. */
     private static void shortenDnsCache() {
         Security.setProperty("networkaddress.cache.ttl", "1");
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
+    }
+
+    /** A broker would keep the classes of all other commands in memory. */
+    private static List<Object> commandsFor(Console console, String[] arguments) {
+        return switch (arguments.length == 0 ? "" : arguments[0]) {
+            case "server" -> List.of(new ServerCommand());
+            case "router" -> List.of(RouterCommand.commandLine(console));
+            default -> commands(console);
+        };
     }
 
     /** The commands that {@link JumpMqCommand} does not add itself. */

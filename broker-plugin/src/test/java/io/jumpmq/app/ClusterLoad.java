@@ -316,7 +316,8 @@ final class ClusterLoad {
             boolean isOrdered = !(areReplicated && delivery.getEnvelope().isRedeliver());
             Integer before = isOrdered ? last.put(name, number) : null;
             if (before != null && before >= number) {
-                wrong.add(name + ":" + number + " after " + before + " from " + consumer.queue + (delivery.getEnvelope().isRedeliver() ? ", redelivered" : ""));
+                wrong.add(name + ":" + number + " after " + before + " from " + consumer.queue
+                        + (delivery.getEnvelope().isRedeliver() ? ", redelivered" : ""));
             }
             unacknowledged.computeIfAbsent(publisher, unused -> new BitSet()).set(number);
             lastTag = delivery.getEnvelope().getDeliveryTag();
