@@ -254,6 +254,23 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
+    void aNewReplicaIsNotInSyncWithoutARecordThatTheLeaderCannotRead() throws IOException {
+        start(3);
+        faults.crash(follower);
+        List<String> names = publishAndDamageSecond(List.of(leader));
+        faults.crash(otherFollower);
+        cluster.connect(leader, queue).consume(3);
+        cluster.await(
+                "the quarantine",
+                () -> !leader.broker().storage().messages().damaged().isEmpty());
+        faults.start(follower);
+        cluster.run(5_000); // The cluster checks that no replica in sync lacks a confirmed message.
+        faults.start(otherFollower);
+        cluster.await(
+                "all three", 30_000, () -> cluster.flushed(queue, follower).containsAll(names));
+    }
+
+    @Test
     void aRecordThatNoReplicaCanReadIsQuarantined() throws IOException {
         start(3);
         List<String> names = publishAndDamageSecond(cluster.nodes());

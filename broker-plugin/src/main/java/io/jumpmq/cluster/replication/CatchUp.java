@@ -64,10 +64,14 @@ final class CatchUp {
         missing = difference.missing();
         if (!missing.isEmpty()) {
             highest = missing.last();
-            bytesLeft = own.bytes() / own.live().getLongCardinality() * missing.getLongCardinality();
+            bytesLeft = own.bytes() / Math.max(1, own.live().getLongCardinality()) * missing.getLongCardinality();
         }
-        tail = own.live().isEmpty() ? 0 : own.live().last() + 1;
+        tail = Math.max(end(own.live()), end(own.damaged()));
         proceed(missing.isEmpty(), records);
+    }
+
+    private static long end(Roaring64NavigableMap positions) {
+        return positions.isEmpty() ? 0 : positions.last() + 1;
     }
 
     /** Begins with a follower that has been sent all that is below a position. */

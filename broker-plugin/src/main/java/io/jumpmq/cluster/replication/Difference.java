@@ -18,10 +18,11 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 record Difference(List<Range> surplus, Map<Long, Integer> states, Roaring64NavigableMap missing) {
     record Range(long first, long last) {}
 
-    /** Damage on the leader deletes nothing on the follower. */
+    /** Damage on the leader deletes nothing on the follower, and excuses no follower from holding the message. */
     static Difference of(Inventory leader, Inventory follower) {
         Roaring64NavigableMap kept = union(leader.live(), leader.damaged());
-        Roaring64NavigableMap surplus = union(follower.live(), follower.damaged());
+        Roaring64NavigableMap held = union(follower.live(), follower.damaged());
+        Roaring64NavigableMap surplus = union(held);
         surplus.andNot(kept);
 
         // An inventory does not say how a message was annotated, so each annotated one counts as different.
@@ -29,6 +30,9 @@ record Difference(List<Range> surplus, Map<Long, Integer> states, Roaring64Navig
         equal.andNot(union(leader.annotated(), follower.annotated()));
         Roaring64NavigableMap missing = union(leader.live());
         missing.andNot(equal);
+        Roaring64NavigableMap toHeal = union(leader.damaged());
+        toHeal.andNot(held);
+        missing.or(toHeal);
 
         Map<Long, Integer> states = new HashMap<>();
         for (Inventory either : List.of(leader, follower)) {
