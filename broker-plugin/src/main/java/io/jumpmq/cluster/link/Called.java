@@ -34,16 +34,16 @@ final class Called {
         }
     }
 
-    /** On the way to another loop: the caller waits. */
+    /** On the way to another loop. The caller waits, or says goodbye if this node was stalled for too long. */
     record Moving(Handshake handshake, Service service) implements Stage {
         @Override
         public int maxFrameBytes() {
-            return 0;
+            return Handshake.MAX_FRAME_BYTES;
         }
 
         @Override
-        public Stage on(FrameType type, ByteBuf content) {
-            throw new IllegalStateException("no frame is accepted in this state");
+        public Stage on(FrameType type, ByteBuf content) throws LinkException {
+            throw new LinkException(Refusal.BAD_FRAME, "unexpected frame " + type + " before the link was accepted");
         }
 
         Stage goOn() {

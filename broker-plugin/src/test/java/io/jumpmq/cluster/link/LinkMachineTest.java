@@ -105,6 +105,18 @@ class LinkMachineTest {
     }
 
     @Test
+    void aStalledNodeLearnsThatItsCallerGaveUp() {
+        Conversation late = new Conversation(1);
+        late.begin(late.of(Conversation.ONE, "secret"), late.of(Conversation.TWO, "secret"), Service.QUEUES, null);
+        for (int i = 0; i < 60 && late.caller.end == null; i++) {
+            late.nowMillis += LinkMachine.TICK_MILLIS;
+            late.caller.machine().onTick(late.nowMillis);
+        }
+        late.called.receive(late.caller.sent.copy());
+        assertThat(late.called.end().refusal()).isEqualTo(Refusal.SILENCE);
+    }
+
+    @Test
     void silenceEndsALinkButNotOnesOwn() {
         Recorder near = open.caller.open();
         open.pass(60);
