@@ -63,13 +63,18 @@ final class ElasticReport {
         return table(
                 members,
                 name("member", "id"),
-                name("state", "state"),
+                new Column("state", false, ElasticReport::state),
                 number("weight", "weight"),
                 number("ready", "messages_ready"),
                 number("unsettled", "messages_unacknowledged"),
                 time("oldest", "oldest_milliseconds"),
                 new Column("share", true, member -> percent(member.path("share").asDouble())),
                 bars(members, "share"));
+    }
+
+    private static String state(JsonNode member) {
+        int standbys = member.path("consumer_tags").size() - 1;
+        return member.path("state").asText() + (standbys > 0 ? " (+" + standbys + " standby)" : "");
     }
 
     static String location(String key, JsonNode found) {

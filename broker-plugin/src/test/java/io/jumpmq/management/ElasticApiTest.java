@@ -143,6 +143,14 @@ class ElasticApiTest {
     }
 
     @Test
+    void standbysAreListedWithTheirMember() throws Exception {
+        scene.join("a", 1);
+        assertThat(run(0, "members QUEUE").out()).doesNotContain("standby");
+        scene.join("a", 1);
+        assertThat(run(0, "members QUEUE").out()).contains("active (+1 standby)");
+    }
+
+    @Test
     void messagesWithoutAKeyAreCountedAndWarnedOf() throws Exception {
         scene.join("a", 1);
         scene.join("b", 1);

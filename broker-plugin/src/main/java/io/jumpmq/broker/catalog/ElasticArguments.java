@@ -35,7 +35,11 @@ final class ElasticArguments {
             List.of("correlation_id", "message_id", "timestamp", ElasticSettings.GROUP_ID);
 
     /** As for basic.qos. */
-    private static final int MAX_PREFETCH = 65_535;
+    private static final long MAX_PREFETCH = 65_535;
+
+    /** The highest values of the policy keys, and of their arguments. */
+    static final Map<String, Long> MAX_VALUES =
+            Map.of(BUCKET_PREFETCH, MAX_PREFETCH, MEMBER_GRACE, MAX_MILLIS, MEMBER_TTL, MAX_MILLIS);
 
     private final ArgumentReader given;
     private final EffectivePolicy policy;
@@ -79,8 +83,13 @@ final class ElasticArguments {
     }
 
     private void requireCombinable(FieldTable arguments) {
-        if (!given.truth(ELASTIC)) {
-            throw given.invalid(ELASTIC, "an elastic queue needs the value true");
+        for (String name : List.of("hash-header", "hash-property")) {
+            if (arguments.has(name)) {
+                throw given.invalid(name, "that is the exchange's argument; an elastic queue takes x-" + name);
+            }
+        }
+        if (!Boolean.TRUE.equals(given.read(ELASTIC))) {
+            throw given.invalid(ELASTIC, "an elastic queue needs the boolean value true");
         } else if (arguments.has("x-max-priority")) {
             throw given.invalid("x-max-priority", "an elastic queue keeps each key in order, so it has no priorities");
         } else if (Boolean.TRUE.equals(arguments.get("x-single-active-consumer"))) {
@@ -107,9 +116,9 @@ final class ElasticArguments {
                 (int) buckets,
                 header,
                 property,
-                (int) bound(BUCKET_PREFETCH, MAX_PREFETCH, defaults.bucketPrefetch()),
-                bound(MEMBER_GRACE, MAX_MILLIS, defaults.graceMillis()),
-                bound(MEMBER_TTL, MAX_MILLIS, defaults.ttlMillis()),
+                (int) bound(BUCKET_PREFETCH, defaults.bucketPrefetch()),
+                bound(MEMBER_GRACE, defaults.graceMillis()),
+                bound(MEMBER_TTL, defaults.ttlMillis()),
                 memberWeights);
     }
 
@@ -129,13 +138,17 @@ final class ElasticArguments {
         return property;
     }
 
-    /** The tighter of argument and policy. A policy may name any number; it is cut to the argument's maximum. */
-    private long bound(String key, long max, long byDefault) {
-        OptionalLong argument = given.number("x-" + key, max);
+    /** The tighter of argument and policy. */
+    private long bound(String key, long byDefault) {
+        OptionalLong argument = given.integer("x-" + key);
+        long max = MAX_VALUES.getOrDefault(key, 0L);
+        if (argument.orElse(0) < 0 || argument.orElse(0) > max) {
+            throw given.invalid("x-" + key, "expected 0 to " + max + ", got " + argument.orElse(0));
+        }
         Long ofPolicy = policy.number(key);
         if (ofPolicy == null) {
             return argument.orElse(byDefault);
         }
-        return Math.min(max, EffectivePolicy.tighter(key, argument.orElse(ofPolicy), ofPolicy));
+        return EffectivePolicy.tighter(key, argument.orElse(ofPolicy), ofPolicy);
     }
 }

@@ -220,10 +220,12 @@ public record Policy(
                 given instanceof Number number && Inequivalence.isInteger(number) ? (Object) number.longValue() : given;
         Long min = MIN_VALUES.get(key);
         if (min != null) {
-            if (value instanceof Long number && number >= min) {
+            Long max = ElasticArguments.MAX_VALUES.get(key);
+            if (value instanceof Long number && number >= min && (max == null || number <= max)) {
                 return number;
             }
-            throw invalid(value + " is not a valid " + CALLED.get(key));
+            throw invalid(value + " is not a valid " + CALLED.get(key)
+                    + (max == null ? "" : ": expected " + min + " to " + max));
         }
         String text = TEXTS.get(key);
         if (text != null

@@ -123,7 +123,13 @@ export class ElasticMembers {
         const { members, weights } = this.#queue;
         const columns = [
             { title: "Member", cell: member => this.#name(member.id) },
-            { title: "State", cell: member => badge(member.state, STATES[member.state]) },
+            {
+                title: "State",
+                cell: member => [
+                    badge(member.state, STATES[member.state]),
+                    member.consumer_tags.length > 1 && h("small", null, ` (+${member.consumer_tags.length - 1} standby)`),
+                ],
+            },
             {
                 title: "Weight",
                 numeric: true,

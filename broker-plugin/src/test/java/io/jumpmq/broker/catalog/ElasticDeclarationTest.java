@@ -81,7 +81,7 @@ class ElasticDeclarationTest {
 
     static Stream<Arguments> invalidArguments() {
         return Stream.of(
-                arguments(Map.of("x-elastic", "true"), "'x-elastic' for queue 'q' in vhost '/': {unacceptable_type"),
+                arguments(Map.of("x-elastic", "true"), "needs the boolean value true"),
                 arguments(Map.of("x-elastic-buckets", 15), "expected 16 to 65536, got 15"),
                 arguments(Map.of("x-elastic-buckets", 65_537), "expected 16 to 65536, got 65537"),
                 arguments(Map.of("x-elastic-buckets", "many"), "expected integer"),
@@ -90,10 +90,11 @@ class ElasticDeclarationTest {
                 arguments(Map.of("x-hash-header", 1), "unacceptable_type"),
                 arguments(Map.of("x-hash-property", "app_id"), "expected one of correlation_id"),
                 arguments(Map.of("x-hash-header", "h", "x-hash-property", "message_id"), "mutually exclusive"),
-                arguments(Map.of("x-bucket-prefetch", -1), "value_negative"),
-                arguments(Map.of("x-bucket-prefetch", 65_536), "value_too_large"),
-                arguments(Map.of("x-member-grace", Long.MAX_VALUE), "value_too_large"),
-                arguments(Map.of("x-member-ttl", -1), "value_negative"),
+                arguments(Map.of("x-bucket-prefetch", -1), "expected 0 to 65535, got -1"),
+                arguments(Map.of("x-bucket-prefetch", 65_536), "expected 0 to 65535, got 65536"),
+                arguments(Map.of("x-member-grace", Long.MAX_VALUE), "expected 0 to 315360000000"),
+                arguments(Map.of("x-member-ttl", -1), "expected 0 to 315360000000"),
+                arguments(Map.of("hash-header", "h"), "takes x-hash-header"),
                 arguments(Map.of("x-max-priority", 3), "has no priorities"),
                 arguments(Map.of("x-single-active-consumer", true), "delivers to all its members"));
     }
@@ -125,6 +126,11 @@ class ElasticDeclarationTest {
     }
 
     @Test
+    void aPolicyHasTheRangeOfItsArgument() {
+        assertRefused(() -> policy("bucket-prefetch", 65_536, false), "expected 0 to 65535");
+    }
+
+    @Test
     void aQueueThatAnEarlierReleaseStoredWithTheArgumentsStaysPlain() {
         Map<String, Object> stored = elastic(Map.of("x-elastic-buckets", "many", "x-max-priority", 3));
         catalog.catalog.apply(
@@ -145,7 +151,7 @@ class ElasticDeclarationTest {
                      4,      8,    , 4
                      0,      8,   0, 8
                      0,      0,   2, 2
-                      , 100000,    , 65535
+                      ,  65535,    , 65535
             """)
     void theTightestBucketPrefetchCountsAndZeroIsNoLimit(Long argument, long policy, Long operator, int result) {
         catalog.queue("q", argument == null ? ELASTIC : elastic(Map.of("x-bucket-prefetch", argument)));
