@@ -183,6 +183,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         deadLetters.forEach(queue::deadLettered);
         deadLetters.clear();
         queue.pageOut(keepBytes);
+        if (queue.nextDeadline()
+                <= now) { // Only a load can tell whether the oldest has expired, so the alarm fires at once.
+            queue.tick(now);
+        }
         ElasticSnapshot snapshot = snapshot();
         Assignment before = assignment;
         assignment = snapshot.assignment();

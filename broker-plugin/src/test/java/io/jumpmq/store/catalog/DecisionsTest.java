@@ -12,6 +12,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.CommandCodec;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -706,7 +707,10 @@ class DecisionsTest {
                 }
                 case 16 ->
                     seldom() ? new Command.ReleaseNode(nextIncarnation()) : new Command.ReleaseConnection(connection());
-                case 17, 18 -> new Command.SetWeights(vhost(), exchange(), weights(), epoch());
+                case 18 ->
+                    new Command.SetMemberWeights(
+                            vhost(), queue(), List.of(new MemberWeight(name("m", "n"), random.nextInt(3))));
+                case 17 -> new Command.SetWeights(vhost(), exchange(), weights(), epoch());
                 case 19 ->
                     new Command.RestoreRing(
                             vhost(),
