@@ -38,7 +38,8 @@ class DifferenceTest {
             });
 
             NavigableMap<Long, String> before = contents(follower, "follower");
-            leader.damaged().forEach(position -> wanted.compute(position, (key, unused) -> before.get(key)));
+            // Where the leader is damaged, the follower keeps its own copy; without one, it waits for the leader's.
+            leader.damaged().forEach(position -> wanted.compute(position, before::getOrDefault));
             assertThat(replica).as("seed %d", seed).isEqualTo(wanted);
         }
     }
