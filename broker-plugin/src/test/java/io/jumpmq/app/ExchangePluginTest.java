@@ -281,6 +281,7 @@ class ExchangePluginTest {
         GetResponse got = channel.basicGet("dead", false);
         channel.basicReject(got.getEnvelope().getDeliveryTag(), false);
         channel.basicPublish("", "dead", null, "stays".getBytes(UTF_8));
+        await().until(() -> channel.messageCount("dead") == 1);
         HttpResponse<String> moved = request("POST", "queues/%2f/dead/move", "{\"exchange\":\"failing\",\"count\":1}");
         assertThat(moved.body()).contains("failing.jar has failed");
         await().until(() -> channel.messageCount("dead") == 1);
