@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A broker with a small heap while many clients of HTTP keep it busy in every way that costs them little. Others are served all the
  * time: no failure, and hardly ever a wait. Whoever is too slow is cut off.
  */
-@Tag("slow")
+@Tag("long")
 class HttpOverloadTest {
     private static final int OF_EACH_KIND = 30;
     private static final int FLOOD = 1_500;

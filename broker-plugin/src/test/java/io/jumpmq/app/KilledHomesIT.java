@@ -120,6 +120,7 @@ class KilledHomesIT {
 
     /** 50 ms each way, and one in a hundred packets is sent again. */
     @Test
+    @Tag("long")
     void nothingConfirmedIsLostOverSlowLinks() throws Exception {
         cluster.all().forEach(node -> cluster.proxy(node).slow(50, 1));
         kill(2);

@@ -129,6 +129,7 @@ class StrangeNodesIT {
 
     /** The others have known the one that was there before it. */
     @Test
+    @Tag("long")
     void aNewNodeInThePlaceOfAForgottenOne() throws Exception {
         NodeProcess second = node("n2", folder).join(first).awaitReady();
         NodeProcess third = node("n3", folder).join(first).awaitReady();

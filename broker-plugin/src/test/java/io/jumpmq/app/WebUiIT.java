@@ -225,11 +225,13 @@ class WebUiIT {
     }
 
     @Test
+    @Tag("long")
     void staysQuickWithALargeRing() throws Exception {
         play("large");
     }
 
     @Test
+    @Tag("long")
     void everyPageIsAccessibleInAllSizesAndColours() throws Exception {
         play("everywhere");
     }

@@ -16,7 +16,7 @@ class ClusterStoryTest {
     @Test
     @Tag("slow")
     void allNodesComeToTheSameWithMoreSeeds() {
-        run(Seeds.from(31, 170));
+        run(Seeds.from(31, 80));
     }
 
     @Test

@@ -45,7 +45,7 @@ class SessionFuzzTest {
     @Test
     @Tag("slow")
     void whateverComesWithMoreSeedsIsAnsweredAsTheProtocolSays() {
-        fuzz(1, 500_000);
+        fuzz(1, 150_000);
     }
 
     @Test

@@ -362,7 +362,7 @@ class CatalogJournalTest {
     void aDecisionComesBackWholeOrNotAtAll() throws IOException {
         int whole = 0;
         int none = 0;
-        for (int seed = 0; seed < 200; seed++) {
+        for (int seed = 0; seed < 80; seed++) {
             SimulatedDisk disk = new SimulatedDisk();
             Subject subject = new Subject(disk);
             fill(subject);

@@ -440,7 +440,7 @@ class DecisionsTest {
 
     /** Step by step a ring can come to any shape, and no client could mend one that cannot be kept. */
     @Test
-    @Tag("slow")
+    @Tag("long")
     void aSnapshotHoldsARingOfAnyShape() throws Exception {
         int queues = 650;
         Catalog catalog = empty();
