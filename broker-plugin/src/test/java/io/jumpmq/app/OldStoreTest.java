@@ -246,9 +246,10 @@ class OldStoreTest {
                 await().until(() -> {
                     JsonNode queue = Endpoint.of(nodes.get(1)).get("queues/%2F/orders");
                     channel.basicPublish("", "orders", null, count.toString().getBytes(UTF_8));
-                    if (channel.waitForConfirms()) {
-                        count.incrementAndGet();
+                    if (!channel.waitForConfirms()) {
+                        return false; // n3 connects to a node that has just started up to a second later.
                     }
+                    count.incrementAndGet();
                     return queue.path("node").asText().equals("n2") && !queue.hasNonNull("move");
                 });
                 assertThat(taken(channel, "orders").stream()
