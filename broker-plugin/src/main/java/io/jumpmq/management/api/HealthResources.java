@@ -84,9 +84,7 @@ final class HealthResources {
     }
 
     private Answer inService() {
-        Congestion forwarding = node.broker().backpressure().forwarding();
-        String whyNot =
-                forwarding.isAlarm() ? forwarding.reason() : node.availability().whyNot();
+        String whyNot = node.whyNotServing();
         return whyNot.isEmpty() ? Answer.of(ok()) : Answer.unhealthy(failed(whyNot));
     }
 

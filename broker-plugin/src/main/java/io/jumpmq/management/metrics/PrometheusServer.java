@@ -29,21 +29,28 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.xnio.IoUtils;
 import org.xnio.StreamConnection;
 import org.xnio.channels.AcceptingChannel;
 
-/** Serves metrics to Prometheus: {@code /metrics}, {@code /metrics/per-object}, {@code /metrics/detailed}. Without login. */
+/**
+ * Serves what needs no login: metrics for Prometheus ({@code /metrics}, {@code /metrics/per-object}, {@code /metrics/detailed}), and
+ * probes for orchestrators ({@code /health/live}, {@code /health/ready}). Probes do not wait behind scrapes.
+ */
 public final class PrometheusServer implements AutoCloseable {
     /** Scrapes that are carried out at a time, and those that wait for their turn. */
     private static final int MAX_AT_ONCE = 2;
 
     private static final int MAX_WAITING = 32;
 
+    private static final String STOPPED = "The broker is stopped";
+
     private final HttpThreads threads;
     private final String path;
     private volatile @Nullable Metrics metrics;
+    private volatile Supplier<String> whyNotServing = () -> STOPPED;
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
     private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
@@ -71,11 +78,13 @@ public final class PrometheusServer implements AutoCloseable {
     /** Tells of this node from now on. */
     public void serve(Node node) {
         metrics = new Metrics(node, new Statistics(node));
+        whyNotServing = node::whyNotServing;
     }
 
     /** The broker is stopped: there is nothing to tell. */
     public void pause() {
         metrics = null;
+        whyNotServing = () -> STOPPED;
     }
 
     private Metrics running() {
@@ -105,6 +114,11 @@ public final class PrometheusServer implements AutoCloseable {
         } else if (!exchange.getRequestMethod().equals(Methods.GET)
                 && !exchange.getRequestMethod().equals(Methods.HEAD)) {
             sendText(exchange, 405, "Method not allowed: use GET\n");
+        } else if (exchange.getRequestPath().equals("/health/live")) {
+            sendText(exchange, 200, "ok\n");
+        } else if (exchange.getRequestPath().equals("/health/ready")) {
+            String reason = whyNotServing.get();
+            sendText(exchange, reason.isEmpty() ? 200 : 503, (reason.isEmpty() ? "ok" : reason) + "\n");
         } else {
             exchange.dispatch(working, (HttpHandler) this::answer);
         }
@@ -113,7 +127,7 @@ public final class PrometheusServer implements AutoCloseable {
     private void answer(HttpServerExchange exchange) {
         Metrics its = metrics;
         if (its == null) {
-            sendText(exchange, 503, "The broker is stopped\n");
+            sendText(exchange, 503, STOPPED + "\n");
             return;
         }
         String asked = exchange.getRequestPath();

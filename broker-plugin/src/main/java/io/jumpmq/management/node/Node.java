@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.message.MessageFormat;
@@ -92,6 +93,12 @@ public record Node(
                 .toAbsolutePath()
                 .toFile();
         return directory.getTotalSpace() == 0 ? -1 : directory.getUsableSpace();
+    }
+
+    /** Why the node serves no clients; empty if it does. */
+    public String whyNotServing() {
+        Congestion forwarding = broker.backpressure().forwarding();
+        return forwarding.isAlarm() ? forwarding.reason() : availability.whyNot();
     }
 
     /** Since it started. */
