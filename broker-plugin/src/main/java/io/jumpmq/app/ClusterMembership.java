@@ -71,6 +71,7 @@ final class ClusterMembership implements Membership {
     private final ClusterQueues queues;
     private final Rediscovery rediscovery;
     private final CompletableFuture<@Nullable Void> begun = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> caughtUp = new CompletableFuture<>();
     private volatile boolean closed;
 
     /** Null while the node starts, and without a secret to seal gossip with. */
@@ -202,6 +203,11 @@ final class ClusterMembership implements Membership {
         serveRouters(broker);
     }
 
+    @Override
+    public CompletableFuture<?> caughtUp() {
+        return caughtUp;
+    }
+
     private void serveRouters(Broker broker) {
         ClusterSecret secret = settings.secret();
         UUID cluster = node.cluster();
@@ -310,6 +316,7 @@ final class ClusterMembership implements Membership {
     private void release(Broker broker, CompletableFuture<?> released) {
         node.recordStart(broker, store.messages()).whenComplete((unused, failure) -> {
             if (failure == null) {
+                caughtUp.complete(null);
                 released.complete(null);
             } else if (!closed) {
                 catalogLoop.submit(

@@ -7,6 +7,7 @@ import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -23,6 +24,11 @@ interface Membership extends AutoCloseable {
     /** Takes part from now on, and returns when clients may connect. */
     void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
             throws IOException;
+
+    /** Completes when this node has reached a quorum. That is later than {@link #begin} returns if too few nodes are up. */
+    default CompletableFuture<?> caughtUp() {
+        return CompletableFuture.completedFuture(null);
+    }
 
     /** Calls the listener once, when the cluster goes on without this node. */
     default void whenExcluded(Consumer<Throwable> listener) {}

@@ -18,7 +18,6 @@ import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.management.api.ElasticLog;
 import io.jumpmq.management.api.ReplicationLog;
-import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.management.metrics.AlarmLog;
 import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.Node;
@@ -418,15 +417,12 @@ final class RunningBroker implements AutoCloseable {
 
     /** Imports what is to be there first, and lets clients in. */
     private void open(JumpMq.Builder settings, List<Listener> wanted, StartReport report) throws IOException {
-        if (!settings.definitions.isEmpty()) {
+        StartupImport startup = new StartupImport(node, List.copyOf(settings.definitions), settings.clusterName);
+        if (cluster == null || cluster.caughtUp().isDone()) {
             report.at("importing definitions");
-            settings.definitions.forEach(new Definitions(node)::load);
-        }
-        if (!settings.clusterName.isEmpty()) {
-            node.broker()
-                    .commands()
-                    .administer(List.of(Node.nameCluster(settings.clusterName)))
-                    .join();
+            startup.apply();
+        } else {
+            startup.applyAfter(cluster.caughtUp());
         }
         if (cluster != null && settings.cluster != null && settings.cluster.pausesInMinority()) {
             cluster.watchQuorum(this::serveOrPause);

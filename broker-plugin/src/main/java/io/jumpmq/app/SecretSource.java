@@ -57,6 +57,8 @@ record SecretSource(Settings settings, Map<String, String> environment) {
                 .filter(environment::containsKey)
                 .findFirst()
                 .map(variable -> ClusterSecret.of(environment.getOrDefault(variable, "")))
+                .or(() -> Optional.ofNullable(environment.get("RABBITMQ_ERL_COOKIE_FILE"))
+                        .map(file -> new SecretFile(Path.of(file)).read(false)))
                 .or(this::cookieFile);
     }
 

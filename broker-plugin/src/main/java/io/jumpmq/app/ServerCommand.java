@@ -100,7 +100,7 @@ final class ServerCommand implements Callable<Integer> {
             Settings settings = sources.get();
             RecentLog recent = new LogSettings(settings).apply();
             ContainerLimit.warnIfMissed();
-            broker = role.apply(builder(settings, host))
+            broker = role.apply(builder(settings, host, System.getenv(), Resolver.SYSTEM))
                     .recentLog(recent::lines)
                     .giveUpUpon(process.stopped())
                     .onDefect(defect -> process.end(defect instanceof ExcludedException ? REFUSED : DEFECT))
@@ -196,7 +196,9 @@ final class ServerCommand implements Callable<Integer> {
         return builder;
     }
 
-    private static JumpMq.Builder builder(Settings settings, @Nullable String host) {
+    /** The broker that the settings describe. */
+    static JumpMq.Builder builder(
+            Settings settings, @Nullable String host, Map<String, String> environment, Resolver resolver) {
         JumpMq.Builder builder = newBroker(settings)
                 .settings(settings)
                 .loopbackUsers(loopbackUsers(settings))
@@ -232,7 +234,7 @@ final class ServerCommand implements Callable<Integer> {
         new ListenerSettings(settings, host).wanted().forEach(builder::listen);
         settings.find(Options.CLUSTER_NAME).ifPresent(builder::clusterName);
         String name = NodeName.of(settings);
-        ClusterSettings cluster = ClusterSettings.of(settings, System.getenv(), host, name);
+        ClusterSettings cluster = ClusterSettings.of(settings, environment, host, name, resolver);
         if (cluster != null) {
             builder.cluster(cluster);
         }

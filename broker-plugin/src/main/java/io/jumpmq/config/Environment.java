@@ -52,7 +52,7 @@ final class Environment {
     /** Of RabbitMQ's inner life, or read elsewhere. */
     private static final Pattern WITHOUT_EFFECT = Pattern.compile("RABBITMQ_(DATA_DIR|MNESIA_BASE|MNESIA_DIR|LOGS"
             + "|NODE_PORT|NODE_IP_ADDRESS|CONFIG_FILES?|VERSION|HOME|PGP_KEY_ID|PID_FILE|KEEP_PID_FILE_ON_EXIT|DIST_PORT"
-            + "|ERL(ANG)?_COOKIE|USE_LONGNAME|ENABLED_PLUGINS(_FILE)?|PLUGINS_DIR|PLUGINS_EXPAND_DIR|SERVER_.*|CTL_.*|CLI_.*"
+            + "|ERL(ANG)?_COOKIE|ERL_COOKIE_FILE|SECURE_PASSWORD|USE_LONGNAME|ENABLED_PLUGINS(_FILE)?|PLUGINS_DIR|PLUGINS_EXPAND_DIR|SERVER_.*|CTL_.*|CLI_.*"
             + "|IO_THREAD_POOL_SIZE|MAX_NUMBER_OF_(PROCESSES|ATOMS)|DISTRIBUTION_BUFFER_SIZE|SCHEDULER_BIND_TYPE"
             + "|(FORCED_)?FEATURE_FLAGS.*|MOTD_FILE|SCHEMA_DIR|GENERATED_CONFIG_DIR|QUORUM_DIR|STREAM_DIR|UPGRADE_LOG"
             + "|PRODUCT_(NAME|VERSION)|DEFAULT_ALLOC_ARGS|ALLOC_ARGS|BOOT_MODULE|SYS_PREFIX|SCRIPTS_DIR|EXT_DIR|BASE"
@@ -109,13 +109,13 @@ final class Environment {
     }
 
     private void rabbitmq(String name, String value) {
-        Option<?> option = RABBITMQ_SETTINGS.get(name);
+        Option<?> option = rabbitMqSetting(name);
         if (option != null) {
             // One that is empty is none, as in RabbitMQ; but an empty password is not to make it guest's.
             if (!value.isEmpty() || Options.SECRETS.contains(option)) {
                 settings.set(name, option.key(), value);
             }
-        } else if (!secretFromFile(name, RABBITMQ_SETTINGS.get(withoutFile(name)))
+        } else if (!secretFromFile(name, rabbitMqSetting(withoutFile(name)))
                 && !WITHOUT_EFFECT.matcher(name).matches()) {
             if (GRAVE.matcher(name).matches()) {
                 problems.error("the environment variable " + name
@@ -124,6 +124,14 @@ final class Environment {
                 problems.warning("The environment variable " + name + " has no effect in JumpMQ");
             }
         }
+    }
+
+    /** Clients use the name RABBITMQ_PASSWORD too, so it counts only where Bitnami's chart says that it is the first user's. */
+    private @Nullable Option<?> rabbitMqSetting(String name) {
+        return name.equals("RABBITMQ_PASSWORD")
+                        && given("RABBITMQ_SECURE_PASSWORD").equals("yes")
+                ? Options.DEFAULT_PASSWORD
+                : RABBITMQ_SETTINGS.get(name);
     }
 
     private static String withoutFile(String name) {

@@ -46,6 +46,15 @@ class EnvironmentTest {
     }
 
     @Test
+    void aClientsPasswordVariableCountsOnlyInBitnamisChart() {
+        assertThat(read(Map.of("RABBITMQ_PASSWORD", "pw")).get(Options.DEFAULT_PASSWORD))
+                .isEqualTo("guest");
+        assertThat(read(Map.of("RABBITMQ_PASSWORD", "pw", "RABBITMQ_SECURE_PASSWORD", "yes"))
+                        .get(Options.DEFAULT_PASSWORD))
+                .isEqualTo("pw");
+    }
+
+    @Test
     void aPasswordThatCannotBeHadStopsTheStart() {
         String none = directory.resolve("none").toString();
         refused(Map.of("RABBITMQ_DEFAULT_PASS_FILE", none), "RABBITMQ_DEFAULT_PASS_FILE: cannot read the file " + none);

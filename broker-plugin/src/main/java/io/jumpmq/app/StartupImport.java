@@ -1,0 +1,52 @@
+package io.jumpmq.app;
+
+import io.jumpmq.management.definitions.Definitions;
+import io.jumpmq.management.node.Node;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the settings write to the catalog at each start.
+ *
+ * @param definitions the contents of the files of {@code load_definitions}
+ * @param clusterName empty if it is not set
+ */
+record StartupImport(Node node, List<byte[]> definitions, String clusterName) {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
+
+    /** Throws {@link IllegalArgumentException} if the catalog refuses the definitions. */
+    void apply() {
+        definitions.forEach(file -> new Definitions(node).load(file));
+        if (!clusterName.isEmpty()) {
+            node.broker()
+                    .commands()
+                    .administer(List.of(Node.nameCluster(clusterName)))
+                    .join();
+        }
+    }
+
+    /** For a member without a quorum. It must not exit or wait: an orchestrator may start the others only once it is ready. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The task logs its failure.
+    void applyAfter(CompletableFuture<?> quorum) {
+        if (definitions.isEmpty() && clusterName.isEmpty()) {
+            return;
+        }
+        LOG.warn("load_definitions and cluster_name will be applied when this node reaches a quorum");
+        quorum.thenRunAsync(this::applyOrLog, task -> {
+            Thread thread = new Thread(task, "jumpmq-import");
+            thread.setDaemon(true);
+            thread.start();
+        });
+    }
+
+    private void applyOrLog() {
+        try {
+            apply();
+        } catch (RuntimeException e) {
+            LOG.error(
+                    "Cannot apply load_definitions or cluster_name: {}. Restart the node to try again", e.getMessage());
+        }
+    }
+}
