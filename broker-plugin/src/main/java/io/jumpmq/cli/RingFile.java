@@ -39,9 +39,11 @@ final class RingFile {
 
     private RingFile() {}
 
+    /** Reads a ring file, or the ring state that RabbitMQ prints. */
     static RingState<String> read(Path file) {
         try {
-            return parse(Json.MAPPER.readTree(TextFile.read(file, MAX_BYTES).text()));
+            JsonNode document = Json.MAPPER.readTree(TextFile.read(file, MAX_BYTES).text());
+            return RabbitMqRingState.matches(document) ? RabbitMqRingState.parse(document) : parse(document);
         } catch (JsonProcessingException e) {
             throw new UsageException(file + " is not a ring file: "
                     + (e.getLocation() == null ? "" : "line " + e.getLocation().getLineNr() + ": ")

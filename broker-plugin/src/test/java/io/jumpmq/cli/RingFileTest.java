@@ -75,6 +75,27 @@ class RingFileTest {
     }
 
     @Test
+    void rabbitMqsRingStateIsReadInTheOrderOfItsBucketNumbers() throws IOException {
+        Path file = Files.writeString(folder.resolve("r.json"), """
+                {"result": "ok", "exchange": "orders", "buckets": {"0": "b", "1": "b", "10": "c", "2": "a", "3": "a",
+                 "4": "a", "5": "a", "6": "a", "7": "a", "8": "a", "9": "a"}}
+                """);
+        assertThat(RingFile.read(file))
+                .isEqualTo(RingState.of(
+                        HashAlgorithm.RABBITMQ,
+                        0,
+                        List.of(new RingState.Run<>("b", 2), new RingState.Run<>("a", 8), new RingState.Run<>("c", 1))));
+    }
+
+    @Test
+    void rabbitMqsErrorReportOrAGapInItsBucketsIsRefused() throws IOException {
+        Path file = Files.writeString(folder.resolve("r.json"), "{\"result\": \"error\", \"message\": \"no exchange\"}");
+        assertThatThrownBy(() -> RingFile.read(file)).isInstanceOf(UsageException.class).hasMessageContaining("no exchange");
+        Files.writeString(file, "{\"result\": \"ok\", \"buckets\": {\"0\": \"a\", \"2\": \"b\"}}");
+        assertThatThrownBy(() -> RingFile.read(file)).hasMessageContaining("no queue for bucket 1");
+    }
+
+    @Test
     void runsThatRepeatADestinationCountTogether() {
         RingState<String> state = RingState.of(
                 HashAlgorithm.JUMP,
