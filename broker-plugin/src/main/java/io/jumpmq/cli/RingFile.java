@@ -42,7 +42,8 @@ final class RingFile {
     /** Reads a ring file, or the ring state that RabbitMQ prints. */
     static RingState<String> read(Path file) {
         try {
-            JsonNode document = Json.MAPPER.readTree(TextFile.read(file, MAX_BYTES).text());
+            JsonNode document =
+                    Json.MAPPER.readTree(TextFile.read(file, MAX_BYTES).text());
             return RabbitMqRingState.matches(document) ? RabbitMqRingState.parse(document) : parse(document);
         } catch (JsonProcessingException e) {
             throw new UsageException(file + " is not a ring file: "

@@ -84,13 +84,19 @@ class RingFileTest {
                 .isEqualTo(RingState.of(
                         HashAlgorithm.RABBITMQ,
                         0,
-                        List.of(new RingState.Run<>("b", 2), new RingState.Run<>("a", 8), new RingState.Run<>("c", 1))));
+                        List.of(
+                                new RingState.Run<>("b", 2),
+                                new RingState.Run<>("a", 8),
+                                new RingState.Run<>("c", 1))));
     }
 
     @Test
     void rabbitMqsErrorReportOrAGapInItsBucketsIsRefused() throws IOException {
-        Path file = Files.writeString(folder.resolve("r.json"), "{\"result\": \"error\", \"message\": \"no exchange\"}");
-        assertThatThrownBy(() -> RingFile.read(file)).isInstanceOf(UsageException.class).hasMessageContaining("no exchange");
+        Path file =
+                Files.writeString(folder.resolve("r.json"), "{\"result\": \"error\", \"message\": \"no exchange\"}");
+        assertThatThrownBy(() -> RingFile.read(file))
+                .isInstanceOf(UsageException.class)
+                .hasMessageContaining("no exchange");
         Files.writeString(file, "{\"result\": \"ok\", \"buckets\": {\"0\": \"a\", \"2\": \"b\"}}");
         assertThatThrownBy(() -> RingFile.read(file)).hasMessageContaining("no queue for bucket 1");
     }

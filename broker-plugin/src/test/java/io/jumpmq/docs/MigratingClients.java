@@ -103,7 +103,10 @@ final class MigratingClients implements AutoCloseable {
                 for (int round = confirmedRounds; round < confirmedRounds + rounds; round++) {
                     for (int key = 0; key < KEYS; key++) {
                         publishing.basicPublish(
-                                EXCHANGE, "order-" + key, properties, Integer.toString(round).getBytes(UTF_8));
+                                EXCHANGE,
+                                "order-" + key,
+                                properties,
+                                Integer.toString(round).getBytes(UTF_8));
                     }
                 }
                 publishing.waitForConfirmsOrDie(Timeouts.MILLIS);

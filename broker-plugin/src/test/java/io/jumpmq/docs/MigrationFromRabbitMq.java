@@ -47,7 +47,9 @@ class MigrationFromRabbitMq {
 
     @BeforeEach
     void start() throws Exception {
-        assertThat(TOOLS).as("-Drabbitmq.tools; run this test with .ci/with-rabbitmq").isNotNull();
+        assertThat(TOOLS)
+                .as("-Drabbitmq.tools; run this test with .ci/with-rabbitmq")
+                .isNotNull();
         CODE_BLOCK
                 .matcher(Files.readString(Path.of("../docs/migration.md")))
                 .results()
@@ -55,7 +57,8 @@ class MigrationFromRabbitMq {
                 .forEach(blocks::add);
         rabbit = Api.asGuest();
         rabbit.put("vhosts/" + VHOST, "{}").expect(201);
-        rabbit.put("users/" + USER, "{\"password\": \"" + USER + "\", \"tags\": \"\"}").expect(201);
+        rabbit.put("users/" + USER, "{\"password\": \"" + USER + "\", \"tags\": \"\"}")
+                .expect(201);
         rabbit.put("permissions/" + VHOST + "/" + USER, "{\"configure\": \".*\", \"write\": \".*\", \"read\": \".*\"}")
                 .expect(201);
         MigratingClients.buildRing(TestedBroker.uri());
@@ -89,7 +92,9 @@ class MigrationFromRabbitMq {
             run(next("export_definitions"));
             dropOtherTestsDefinitions(folder.resolve("rabbit.json"));
             run(next("hash-algorithm"));
-            assertThat(run(next("ring import"))).as("the definitions alone give another ring").contains("keys move");
+            assertThat(run(next("ring import")))
+                    .as("the definitions alone give another ring")
+                    .contains("keys move");
             run(next("rabbitmq_shovel"));
 
             clients.stopConsumers();
@@ -132,9 +137,14 @@ class MigrationFromRabbitMq {
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
         shell.environment().put("PATH", TOOLS + File.pathSeparator + System.getenv("PATH"));
-        shell.environment().put("JAVA", Path.of(System.getProperty("java.home"), "bin", "java").toString());
         shell.environment()
-                .put("CLASSPATH", System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")));
+                .put(
+                        "JAVA",
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        shell.environment()
+                .put(
+                        "CLASSPATH",
+                        System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")));
         shell.environment().put("JUMPMQ_URI", "http://127.0.0.1:" + jumpMq.managementPort());
         Process process = shell.start();
         try {
@@ -153,7 +163,8 @@ class MigrationFromRabbitMq {
         JsonNode definitions = Api.json(Files.readString(export));
         for (JsonNode section : definitions) {
             if (section instanceof ArrayNode elements) {
-                elements.removeIf(element -> !element.path("vhost").asText(VHOST).equals(VHOST));
+                elements.removeIf(
+                        element -> !element.path("vhost").asText(VHOST).equals(VHOST));
             }
         }
         Files.writeString(export, definitions.toString());
