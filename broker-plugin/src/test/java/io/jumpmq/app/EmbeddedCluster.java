@@ -34,13 +34,18 @@ public final class EmbeddedCluster {
         for (int i = 1; i <= count; i++) {
             nodes.add(startNode(i, folder, settings, i == 1 ? null : address(nodes.get(0))));
         }
+        awaitVoters(nodes);
+        return nodes;
+    }
+
+    /** Waits until all reach each other and have votes. */
+    static void awaitVoters(List<JumpMq> nodes) {
         for (JumpMq node : nodes) {
             await().untilAsserted(() -> assertThat(status(node).path("nodes"))
-                    .hasSize(count)
+                    .hasSize(nodes.size())
                     .allMatch(member -> member.path("reachable").asBoolean() && member.hasNonNull("incarnation"))
                     .noneMatch(member -> member.path("role").asText().equals("learner")));
         }
-        return nodes;
     }
 
     /** Starts one of them, or starts it again. */

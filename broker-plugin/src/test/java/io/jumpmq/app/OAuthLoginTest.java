@@ -24,6 +24,7 @@ import com.rabbitmq.qpid.protonj2.client.SenderOptions;
 import com.rabbitmq.qpid.protonj2.types.Binary;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.config.Settings;
+import io.jumpmq.management.Api;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
@@ -168,6 +169,18 @@ class OAuthLoginTest {
         start(INTERNAL_TOO, "management.disable_basic_auth = true");
         connect("guest", "guest").close();
         assertThat(http("GET", "whoami", basic("guest:guest"))).startsWith("401");
+    }
+
+    @Test
+    void theFirstBackendThatAdmitsAClientNamesIt() throws Exception {
+        String token = issuer.token("scope", "mq.tag:management");
+        for (String[] backendAndUser : new String[][] {{"auth_backends.0 = internal", "bob"}, {INTERNAL_TOO, "ada"}}) {
+            start(backendAndUser[0]);
+            Api.of(broker)
+                    .put("users/bob", "{\"tags\": \"management\", \"password\": \"" + token + "\"}")
+                    .expect(201);
+            assertThat(http("GET", "whoami", basic("bob:" + token))).contains("200", '"' + backendAndUser[1] + '"');
+        }
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.jumpmq.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.app.Ports;
-import io.jumpmq.app.TestCertificate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,12 +23,13 @@ class ReadmeIT {
     private static final String PROMPT = "    $ ";
     private static final long PATIENCE_SECONDS = 120;
 
-    /** In the order of running: the hashing guide starts the server, and the security guide restarts it with HTTPS. */
+    /** In the order of running: the hashing guide starts the server, and later pages restart it with other settings. */
     private static final List<String> PAGES = List.of(
             "README.md",
             "docs/consistent-hashing.md",
             "docs/ring-file.md",
             "docs/cli.md",
+            "docs/operations.md",
             "docs/security.md",
             "docs/oauth2.md");
 
@@ -81,13 +81,6 @@ class ReadmeIT {
     void everyExampleShowsWhatItSays() throws Exception {
         Files.createSymbolicLink(folder.resolve("jumpmq"), ROOT.resolve("jumpmq"));
         Files.createSymbolicLink(folder.resolve("docs"), ROOT.resolve("docs"));
-        Files.copy(
-                ROOT.resolve("broker-plugin/src/test/resources/management/exports/rabbitmq-3.12.json"),
-                folder.resolve("rabbit.json"));
-        TestCertificate certificate = TestCertificate.of(folder, "own", 365);
-        Files.copy(certificate.certificate(), folder.resolve("chain.pem"));
-        Files.copy(certificate.certificate(), folder.resolve("ca.pem"));
-        Files.copy(certificate.key(), folder.resolve("key.pem"));
         List<Example> examples = new ArrayList<>();
         for (String page : PAGES) {
             examples.addAll(examples(page));
@@ -97,7 +90,7 @@ class ReadmeIT {
             if (example.isServer()) {
                 stop();
                 server = start(example);
-            } else if (!example.command().startsWith("rabbitmqctl")) {
+            } else {
                 compare(example, run(example));
             }
         }
@@ -154,8 +147,7 @@ class ReadmeIT {
                 .as(example.command())
                 .isTrue();
         String output = Files.readString(out);
-        boolean skipsStreams = example.command().endsWith("import_definitions rabbit.json");
-        assertThat(process.exitValue()).as("%s: %s", example.command(), output).isEqualTo(skipsStreams ? 65 : 0);
+        assertThat(process.exitValue()).as("%s: %s", example.command(), output).isZero();
         return output.lines().map(String::strip).toList();
     }
 
