@@ -75,7 +75,6 @@ public final class ClusterNode {
     private final ClusterAdmin admin;
     private final CompletableFuture<Void> forgotten = new CompletableFuture<>();
     private @Nullable LocalOwners owners;
-    private @Nullable DataReports dataReports;
     private boolean wasMember;
 
     /** A node that has not started yet. */
@@ -210,16 +209,12 @@ public final class ClusterNode {
     }
 
     /**
-     * Records this node's start, which ends what its earlier incarnations left. Replicas that may have lost data leave their in-sync sets
-     * first, since the start lets them lead and follow. Any thread.
+     * Records this node's start, which ends what its earlier incarnations left. A {@link RestartReport} precedes it. Any thread.
      *
      * @return completed when the node has caught up with the log; exceptionally if it has to be tried again
      */
     public CompletableFuture<?> recordStart(Broker broker, MessageStore store) {
-        CompletableFuture<?> reported = log.onLoop(() -> {
-            dataReports = new DataReports(wiring.incarnation, loop, log, store);
-            return dataReports.beforeStart();
-        });
+        CompletableFuture<?> reported = log.onLoop(new RestartReport(wiring.incarnation, log, store)::send);
         return reported.thenCompose(unused -> {
             store.clearLostData();
             return broker.commands().releaseEarlierIncarnations();
@@ -384,9 +379,6 @@ public final class ClusterNode {
         evictions.update();
         if (owners != null) {
             owners.releaseClosed();
-        }
-        if (dataReports != null) {
-            dataReports.tick();
         }
     }
 

@@ -8,7 +8,6 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.metrics.DiskCounters;
 import io.jumpmq.store.catalog.CatalogJournal;
 import io.jumpmq.store.catalog.CatalogRecovery;
-import io.jumpmq.store.catalog.DataVersionFile;
 import io.jumpmq.store.catalog.JournalRecorder;
 import io.jumpmq.store.catalog.LocalCatalogLog;
 import io.jumpmq.store.catalog.LostDataMark;
@@ -107,7 +106,6 @@ public final class DiskStore {
                 options,
                 new SlotReader(formats),
                 new LostDataMark(disks.catalog()),
-                new DataVersionFile(disks.catalog()),
                 () -> OpenBackup.of(disks),
                 counters);
         raft = new RaftDirectory(disks.consensus(), found.consensus(), guard, failure);

@@ -6,7 +6,6 @@ import static io.jumpmq.store.StoreDisks.MESSAGES;
 
 import io.jumpmq.broker.runtime.Backup;
 import io.jumpmq.store.catalog.CatalogJournal;
-import io.jumpmq.store.catalog.DataVersionFile;
 import io.jumpmq.store.catalog.IncarnationFile;
 import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.disk.Disk;
@@ -76,12 +75,6 @@ final class OpenBackup implements Backup {
         addManifest(CATALOG, catalog, flushed);
         if (disks.consensus().list().contains(Manifest.NAME)) {
             openConsensus();
-        }
-        if (disks.catalog().list().contains(DataVersionFile.NAME)) {
-            add(
-                    CATALOG,
-                    DataVersionFile.NAME,
-                    Long.MAX_VALUE); // Last: the copy's own Raft log must not have a higher version.
         }
         parts.addAll(manifests);
     }

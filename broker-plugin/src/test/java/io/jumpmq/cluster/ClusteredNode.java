@@ -203,6 +203,11 @@ final class ClusteredNode {
         return disks;
     }
 
+    /** Whether another node has all of this one's Raft log. Raft itself does not survive a disk that forgets anything else. */
+    boolean isLogCoveredBy(ClusteredNode other) {
+        return raftStore.isCoveredBy(other.raftStore);
+    }
+
     /** Replaces the disks of a node that is down. */
     void restore(SimulatedDisks image) {
         disks = image;

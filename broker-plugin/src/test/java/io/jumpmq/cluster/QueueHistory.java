@@ -90,7 +90,7 @@ final class QueueHistory {
         if (set.epoch() != before.epoch()) {
             require(set.epoch() > before.epoch(), "the epoch fell", before, set);
             require(
-                    isForced || !set.hasLeader() || before.inSync().contains(leader),
+                    isForced || !set.hasLeader() || before.inSync().contains(leader) || before.isCandidate(leader),
                     "the new leader was not in sync",
                     before,
                     set);
@@ -212,6 +212,9 @@ final class QueueHistory {
             text.append(' ').append(ReplicatedCluster.nameOf(node));
             text.append(replica.generation() > 1 ? "/" + replica.generation() : "");
             text.append(set.inSync().contains(node) ? "" : "(out)");
+            set.candidates().stream()
+                    .filter(one -> one.node().equals(node))
+                    .forEach(one -> text.append(one.progress()));
             text.append(node.equals(set.successor()) ? "(successor)" : "");
             text.append(node.equals(set.leaving()) ? "(leaving)" : "");
         }

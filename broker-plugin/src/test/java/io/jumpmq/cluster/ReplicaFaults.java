@@ -3,6 +3,7 @@ package io.jumpmq.cluster;
 import io.jumpmq.broker.catalog.Replica;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.simulation.EventCounts;
+import io.jumpmq.store.SimulatedDisks;
 import io.jumpmq.store.format.DamagedException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -36,6 +38,7 @@ final class ReplicaFaults {
     private final EventCounts counts;
     private final Set<Cut> cuts = new LinkedHashSet<>();
     private final Set<ClusteredNode> badDisks = new HashSet<>();
+    private final Set<ClusteredNode> restored = new HashSet<>();
     private final List<NodeId> wiped = new ArrayList<>();
     private long firstFaultMillis = NEVER;
     private long lastCrashMillis = NEVER;
@@ -61,6 +64,7 @@ final class ReplicaFaults {
 
     /** Notes the faults that still last. */
     void note() {
+        restored.removeIf(ClusteredNode::hasBegun);
         boolean lasts = !cuts.isEmpty() || !badDisks.isEmpty();
         int down = wiped.size();
         for (ClusteredNode node : cluster.nodes()) {
@@ -214,6 +218,29 @@ final class ReplicaFaults {
         if (node.disks().repair()) {
             trouble("repairs", "repair " + node.name());
         }
+    }
+
+    /** An atomic copy of a node's disks, whether or not it runs. */
+    SimulatedDisks image(ClusteredNode node, SplittableRandom random) {
+        cluster.trace("take an image of " + node.name());
+        return node.disks().crash(random);
+    }
+
+    /** Sets the disks of a node that is down back to an image. Its classic queues lose their later messages. */
+    void restore(ClusteredNode node, SimulatedDisks image) {
+        trouble("restored images", "restore the image of " + node.name());
+        for (QueueHistory queue : cluster.queues()) {
+            if (!queue.isQuorum && queue.hasReplicaOn(node.id())) {
+                cluster.giveUp(queue);
+            }
+        }
+        restored.add(node);
+        node.restore(image);
+    }
+
+    /** Whether a node was restored and has not started since, so that the catalog cannot know what it lacks. */
+    boolean isRestored(ClusteredNode node) {
+        return restored.contains(node);
     }
 
     /** The node and its disk are gone for good, and so are its classic queues. */

@@ -53,7 +53,7 @@ final class ReplicaInvariants {
     private boolean takesDeadLetters;
 
     /**
-     * @param nodes gives null for a node whose disk is gone
+     * @param nodes gives null for a node whose disk is gone or was just set back
      * @param damaged the messages whose records a test has damaged on each node
      */
     ReplicaInvariants(
@@ -140,7 +140,7 @@ final class ReplicaInvariants {
 
     private void noteWhatIsSafe(List<Replica> inSync) {
         ReplicaSet set = queue.set();
-        if ((set != null && inSync.size() < set.minimum())
+        if ((set != null && (inSync.size() < set.minimum() || !set.candidates().isEmpty()))
                 || !inSync.stream().allMatch(replica -> contents.containsKey(replica.node()))) {
             return;
         }

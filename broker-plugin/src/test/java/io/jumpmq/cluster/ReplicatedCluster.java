@@ -120,6 +120,11 @@ final class ReplicatedCluster {
         return null;
     }
 
+    private ClusteredNode nodeToCheck(NodeId id) {
+        ClusteredNode node = node(id);
+        return faults.isRestored(node) ? null : node;
+    }
+
     ClusteredNode leader(QueueHistory queue) {
         return node(queue.leader());
     }
@@ -154,7 +159,7 @@ final class ReplicatedCluster {
                 .orElse(null);
         QueueHistory queue = new QueueHistory(name, arguments, deadLetters, counts, trace);
         ReplicaInvariants invariants =
-                new ReplicaInvariants(queue, queues.get(deadLetters), this::node, faults.damaged, counts);
+                new ReplicaInvariants(queue, queues.get(deadLetters), this::nodeToCheck, faults.damaged, counts);
         command(
                 node,
                 new Command.DeclareQueue(

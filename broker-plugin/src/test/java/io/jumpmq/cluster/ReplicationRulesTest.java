@@ -12,10 +12,8 @@ import io.jumpmq.broker.runtime.QueueRegistry;
 import io.jumpmq.store.SimulatedDisks;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -135,9 +133,9 @@ class ReplicationRulesTest extends ReplicationScenario {
         long epoch = queue.set().epoch();
         faults.crash(follower);
         faults.crash(leader);
-        faults.start(leader);
-        cluster.await("the leader's start", leader::hasBegun);
-        assertThat(queue.set().leader()).isEqualTo(leader.broker().broker().incarnation());
+        startAll();
+        assertThat(queue.set().leader())
+                .isEqualTo(cluster.leader(queue).broker().broker().incarnation());
         assertThat(queue.set().epoch()).isGreaterThan(epoch);
     }
 
@@ -270,55 +268,104 @@ class ReplicationRulesTest extends ReplicationScenario {
         assertThat(queue.set().replicaOn(leader.id()).generation()).isGreaterThan(1);
     }
 
+    // A replica that has restarted leads only if it has got at least as far as the others that have.
+
     @Test
-    void aLeaderThatIsRestoredFromAnImageOfItsLastRunDoesNotDestroyLaterMessages() throws IOException {
+    void aLeaderThatIsRestoredFromAnImageOfItsLastMomentDoesNotDestroyLaterMessages() throws IOException {
         start(3);
         publish(leader, 1);
-        cluster.run(1_500);
-        SimulatedDisks image = leader.disks().crash(new SplittableRandom(1));
-        List<String> later = publish(follower, 2);
         cluster.run(1_200);
-        restoreLeaderAndExpect(image, later);
+        SimulatedDisks image = imageOf(leader);
+        restoreAndExpect(leader, image, publish(follower, 2));
+    }
+
+    @Test
+    void noReplicaThatIsRestoredWithMessagesToSpareDestroysLaterOnes() throws IOException {
+        start(3);
+        for (ClusteredNode node : cluster.nodes()) {
+            publish(node, 3);
+            SimulatedDisks image = imageOf(node);
+            QueueClient consumer = hold(node, 2);
+            consumer.commitAcks();
+            cluster.await("the commit", consumer::isAnswered);
+            consumer.close();
+            restoreAndExpect(node, image, publish(node, 1));
+        }
+    }
+
+    @Test
+    void aRestoredReplicaDoesNotBringBackAcknowledgedMessages() throws IOException {
+        start(3);
+        for (ClusteredNode node : cluster.nodes()) {
+            publish(node, 2);
+            QueueClient consumer = hold(cluster.leader(queue), 2);
+            cluster.run(1_500);
+            SimulatedDisks image = imageOf(node);
+            consumer.ackAll();
+            cluster.await("the deletions", this::areAllEmpty);
+            restoreAndExpect(node, image, List.of());
+            assertThat(areAllEmpty()).isTrue();
+        }
+    }
+
+    private boolean areAllEmpty() {
+        return cluster.nodes().stream().allMatch(node -> stored(node).isEmpty());
     }
 
     @Test
     void aLeaderThatIsRestoredFromAnEarlierRunDoesNotDestroyLaterMessages() throws IOException {
         start(3);
-        cluster.run(1_500);
         cluster.nodes().forEach(faults::crash);
-        SimulatedDisks image = leader.disks().crash(new SplittableRandom(1));
+        SimulatedDisks image = imageOf(leader);
         startAll();
-        restoreLeaderAndExpect(image, publish(follower, 2));
+        restoreAndExpect(leader, image, publish(follower, 2));
     }
 
     @Test
-    void aPowerLossOfAllNodesUnderLoadLeavesAllReplicasInSync() throws IOException {
+    void aRestartedReplicaWaitsForTheOnlyOtherOneThatWasInSync() throws IOException {
         start(3);
-        for (int i = 0; i < 10; i++) {
-            publish(leader, 1);
-            cluster.run(200);
-        }
-        cluster.nodes().forEach(faults::crash);
+        faults.crash(otherFollower);
+        cluster.await("the removal", () -> !isInSync(otherFollower) && follower.isLogCoveredBy(leader));
+        SimulatedDisks image = imageOf(leader);
+        List<String> later = publish(leader, 1);
+        faults.crash(follower);
+        faults.crash(leader);
+        faults.restore(leader, image);
+        faults.start(leader);
+        faults.start(otherFollower);
+        cluster.await("the starts", () -> leader.hasBegun() && otherFollower.hasBegun());
+        expectNoAnswer(send(leader), 5_000);
         startAll();
-        assertThat(queue.replicas()).allMatch(replica -> replica.generation() == 1);
+        assertThat(cluster.flushed(queue, leader)).containsAll(later);
     }
 
-    private void restoreLeaderAndExpect(SimulatedDisks image, List<String> later) throws IOException {
-        ClusteredNode restored = cluster.leader(queue);
-        assertThat(restored).isSameAs(leader);
+    @Test
+    void aMajorityGoesOnAfterAPowerLossOfAllNodes() throws IOException {
+        start(3);
+        publish(leader, 3);
         cluster.nodes().forEach(faults::crash);
-        Set<String> lacking = new HashSet<>(later);
-        faults.damaged.put(restored.id(), lacking);
-        restored.restore(image);
+        faults.start(follower);
+        faults.start(otherFollower);
+        cluster.await("the start", follower::hasBegun);
+        publish(follower, 1);
+    }
+
+    private SimulatedDisks imageOf(ClusteredNode node) {
+        return faults.image(node, new SplittableRandom(1));
+    }
+
+    private void restoreAndExpect(ClusteredNode node, SimulatedDisks image, List<String> later) throws IOException {
+        cluster.nodes().forEach(faults::crash);
+        faults.restore(node, image);
+        cluster.run(3_000);
         startAll();
-        cluster.await("the catch-up", () -> cluster.flushed(queue, restored).containsAll(later));
-        lacking.clear();
-        assertThat(queue.set().replicaOn(restored.id()).generation()).isEqualTo(2);
+        assertThat(cluster.flushed(queue, node)).containsAll(later);
     }
 
     private void startAll() throws IOException {
         faults.healAll();
         cluster.await("the starts", () -> cluster.nodes().stream().allMatch(ClusteredNode::hasBegun));
+        cluster.await("all replicas in sync", () -> cluster.isSettled(queue));
     }
 
     // No position is given twice.

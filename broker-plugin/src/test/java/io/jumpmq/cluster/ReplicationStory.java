@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Story;
+import io.jumpmq.store.SimulatedDisks;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,6 +27,9 @@ final class ReplicationStory extends Story {
 
     private static final int UNANSWERED = 8;
 
+    /** The least time from a node's start to its restore. */
+    private static final long RESTORE_MILLIS = 4_000;
+
     /** Each story uses a few of these, so that some stay calm and each fault also occurs alone. */
     private enum Event {
         CRASH,
@@ -37,6 +41,7 @@ final class ReplicationStory extends Story {
         FULL_DISK,
         DAMAGE,
         WIPE,
+        RESTORE,
         HAND_OVER,
         MEMBERS,
         MOVE
@@ -52,6 +57,8 @@ final class ReplicationStory extends Story {
     /** Only one node loses data, which the other replicas must make up for. */
     private ClusteredNode victim;
 
+    private SimulatedDisks image;
+    private long victimStartMillis;
     private boolean hasWiped;
     private final boolean isElastic;
 
@@ -161,6 +168,9 @@ final class ReplicationStory extends Story {
             work(2);
             cluster.brokers.runPartly(random.nextInt(60));
         }
+        if (events.contains(Event.RESTORE) && !hasWiped && (image == null || oneIn(4))) {
+            image = cluster.faults.image(victim, random);
+        }
         if (oneIn(3)) {
             cluster.checkDisks();
         }
@@ -249,6 +259,7 @@ final class ReplicationStory extends Story {
                 }
                 node.loops(1 + random.nextInt(3));
                 cluster.faults.start(node);
+                victimStartMillis = node == victim ? cluster.nowMillis() : victimStartMillis;
             } else if (node.isPaused() && !oneIn(3)) {
                 cluster.faults.resume(node);
             } else if (node.isUp() && !oneIn(3)) {
@@ -285,6 +296,7 @@ final class ReplicationStory extends Story {
             }
             case DAMAGE -> damage(queue);
             case WIPE -> wipe();
+            case RESTORE -> restore();
             case HAND_OVER -> ask(node, new Command.TransferLead(VHOST, queue.name, other.id()));
             case MEMBERS -> changeMembers(queue, node, other);
             case MOVE -> ask(node, new Command.MoveQueue(VHOST, queue.name, other.id()));
@@ -306,6 +318,23 @@ final class ReplicationStory extends Story {
             if (cluster.ledger.confirmed().contains(message)) {
                 cluster.faults.damage(victim, message);
             }
+        }
+    }
+
+    /** Often all nodes stop first: the catalog then cannot tell which replica was the last to run. */
+    private void restore() {
+        // A restored node takes its incarnation number from the clock, in seconds.
+        if (image == null || hasWiped || cluster.nowMillis() - victimStartMillis < RESTORE_MILLIS) {
+            return;
+        }
+        for (ClusteredNode node : oneIn(2) ? cluster.nodes() : List.of(victim)) {
+            if (node.isUp()) {
+                cluster.faults.crash(node);
+            }
+        }
+        if (cluster.nodes().stream().allMatch(victim::isLogCoveredBy)) {
+            cluster.faults.restore(victim, image);
+            image = null;
         }
     }
 

@@ -31,6 +31,7 @@ class ReplicationStoryTest {
             "full disks",
             "damaged records",
             "repairs",
+            "restored images",
             "wiped disks");
 
     @Test

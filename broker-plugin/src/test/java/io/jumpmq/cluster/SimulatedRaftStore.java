@@ -97,6 +97,13 @@ final class SimulatedRaftStore implements RaftStore {
         }
     }
 
+    /** Whether another store has flushed every entry and term that this one has, so that Raft can do without this one's. */
+    boolean isCoveredBy(SimulatedRaftStore other) {
+        return other.flushedTerm == term
+                && other.flushedIndex == lastIndex()
+                && other.termOf(lastIndex()) == termOf(lastIndex());
+    }
+
     /** The disk was set back to an earlier copy, so the next start may lack what was flushed. */
     void setBack() {
         flushedIndex = 0;

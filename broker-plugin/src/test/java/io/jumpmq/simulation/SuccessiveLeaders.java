@@ -101,7 +101,8 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
                 restartEpoch,
                 null,
                 null,
-                false);
+                false,
+                List.of());
         node.broker().catalog().apply(new Change.ReplicasChanged(queue.vhost(), name, set));
     }
 

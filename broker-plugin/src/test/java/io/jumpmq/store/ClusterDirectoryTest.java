@@ -151,7 +151,9 @@ class ClusterDirectoryTest {
     private static Change replicas(String name, Replica... replicas) {
         List<NodeId> inSync = List.of(OTHER.node());
         return new Change.ReplicasChanged(
-                "/", name, new ReplicaSet(List.of(replicas), OTHER, 1, inSync, 1, 2, 1, 0, 0, null, null, false));
+                "/",
+                name,
+                new ReplicaSet(List.of(replicas), OTHER, 1, inSync, 1, 2, 1, 0, 0, null, null, false, List.of()));
     }
 
     /** A member that follows queue "there" under the id 7, with a message of each of these ids. */

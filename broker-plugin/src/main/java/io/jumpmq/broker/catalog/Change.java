@@ -156,14 +156,6 @@ public sealed interface Change {
         }
     }
 
-    /** The highest version that a node's data directory has had, and the incarnation that reported last. */
-    record DataVersionReported(Incarnation node, long version) implements Shrinking {
-        @Override
-        public <R> R accept(Visitor<R> visitor) {
-            return visitor.dataVersionReported(this);
-        }
-    }
-
     /**
      * These are all the weights that operators have set for the members of an elastic queue.
      *
@@ -505,8 +497,6 @@ public sealed interface Change {
         R replicasChanged(ReplicasChanged change);
 
         R availabilityChanged(AvailabilityChanged change);
-
-        R dataVersionReported(DataVersionReported change);
 
         R memberWeightsSet(MemberWeightsSet change);
 

@@ -74,12 +74,6 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
-    public Boolean dataVersionReported(Change.DataVersionReported reported) {
-        catalog.cluster().put(reported);
-        return false;
-    }
-
-    @Override
     public Boolean availabilityChanged(Change.AvailabilityChanged changed) {
         catalog.cluster().put(changed.availability());
         return false;

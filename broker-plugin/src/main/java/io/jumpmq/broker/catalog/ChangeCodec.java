@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog;
 import static io.jumpmq.broker.catalog.FieldCodecs.nullable;
 
 import io.jumpmq.broker.catalog.FieldCodecs.StoredTopicPermission;
+import io.jumpmq.broker.catalog.ReplicaSet.Candidate;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
@@ -10,6 +11,7 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -48,8 +50,19 @@ public final class ChangeCodec {
             set -> new Change.TopicPermissionSet(set.vhost(), set.user(), set.exchange(), set.permission()),
             set -> new StoredTopicPermission(set.vhost(), set.user(), set.exchange(), set.permission()));
 
+    /** A last field that older records lack. It is omitted when empty. */
+    private static final Codec<List<Candidate>> TRAILING_CANDIDATES =
+            trailing(FieldCodecs.listOf(RecordCodec.of(Candidate.class)));
+
     private static final Codec<ReplicaSet> REPLICA_SET = RecordCodec.of(
-            ReplicaSet.class, Map.of("successor", nullable(NodeId.class), "leaving", nullable(NodeId.class)));
+            ReplicaSet.class,
+            Map.of(
+                    "successor",
+                    nullable(NodeId.class),
+                    "leaving",
+                    nullable(NodeId.class),
+                    "candidates",
+                    TRAILING_CANDIDATES));
 
     private static final TaggedCodec<Change> CHANGES = new TaggedCodec<Change>()
             .addReadOnly(1, RecordCodec.of(Change.ExchangeDeclared.class, Map.of("home", NO_HOME)))
@@ -99,9 +112,19 @@ public final class ChangeCodec {
             .add(41, Change.ReplicasChanged.class, Map.of("replicas", REPLICA_SET))
             .add(42, Change.AvailabilityChanged.class)
             .add(43, Change.MemberWeightsSet.class)
-            .add(50, Change.DataVersionReported.class);
+            .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));
 
     private ChangeCodec() {}
+
+    private static <T> Codec<List<T>> trailing(Codec<List<T>> list) {
+        return new Codec<>(
+                (out, items) -> {
+                    if (!items.isEmpty()) {
+                        list.write(out.writeBoolean(true), items);
+                    }
+                },
+                in -> TRAILING_FLAG.read(in) ? list.read(in) : List.of());
+    }
 
     /** The bytes of a change. */
     public static byte[] encode(Change change) {

@@ -41,7 +41,6 @@ public final class ClusterRecord {
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 
     private final Map<NodeId, Change.MemberPut> members = new ConcurrentHashMap<>();
-    private final Map<NodeId, Change.DataVersionReported> dataVersions = new ConcurrentHashMap<>();
     private final Map<Incarnation, RequestWindow> windows = new TreeMap<>(IN_ORDER);
     private final Map<Incarnation, Set<ConnectionId>> evicted = new TreeMap<>(IN_ORDER);
     private volatile Change.@Nullable ClusterFounded founded;
@@ -95,18 +94,6 @@ public final class ClusterRecord {
     /** Which nodes are down or drained; none before {@link #REPLICATION}. */
     public NodeAvailability availability() {
         return availability;
-    }
-
-    /** The highest version that a node has reported of its data directory; 0: none. */
-    public long dataVersion(NodeId node) {
-        Change.DataVersionReported reported = dataVersions.get(node);
-        return reported == null ? 0 : reported.version();
-    }
-
-    /** Whether only earlier incarnations of this node have reported a data version. */
-    boolean awaitsDataVersion(Incarnation node) {
-        Change.DataVersionReported reported = dataVersions.get(node.node());
-        return reported != null && reported.node().endedBefore(node);
     }
 
     /** The cluster's log is applied up to here; 0: there is none. */
@@ -240,17 +227,12 @@ public final class ClusterRecord {
         members.put(put.member().id(), put);
     }
 
-    void put(Change.DataVersionReported reported) {
-        dataVersions.put(reported.node().node(), reported);
-    }
-
     void put(NodeAvailability changed) {
         availability = changed;
     }
 
     void remove(NodeId node) {
         members.remove(node);
-        dataVersions.remove(node);
         windows.keySet().removeIf(origin -> origin.node().equals(node));
         evicted.keySet().removeIf(its -> its.node().equals(node));
     }
@@ -305,9 +287,6 @@ public final class ClusterRecord {
         if (replicates()) {
             all.add(new Change.AvailabilityChanged(availability));
         }
-        dataVersions.values().stream()
-                .sorted(Comparator.comparing(Change.DataVersionReported::node, IN_ORDER))
-                .forEach(all::add);
         windows.values().forEach(window -> all.addAll(window.all()));
         evicted.values().forEach(its -> its.forEach(connection -> all.add(new Change.ConnectionEvicted(connection))));
         if (diverged != null) {

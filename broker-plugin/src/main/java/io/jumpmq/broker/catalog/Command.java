@@ -4,6 +4,7 @@ import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.Progress;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.Permission;
@@ -461,11 +462,14 @@ public sealed interface Command {
         }
     }
 
-    /** The version of a node's data directory. If an incarnation's first report is below an earlier one, the node has lost data. */
-    record ReportDataVersion(Incarnation node, long version) implements OfReplicas {
+    /** A node is about to record its start, and its replicas have got this far. One that is not listed has recorded no progress. */
+    record ReportRestart(Incarnation node, List<Stored> replicas) implements OfReplicas {
+        /** One replica in the node's store. */
+        public record Stored(long storeId, Progress progress) {}
+
         @Override
         public <R> R accept(Visitor<R> visitor) {
-            return visitor.reportDataVersion(this);
+            return visitor.reportRestart(this);
         }
     }
 
@@ -519,7 +523,7 @@ public sealed interface Command {
 
         R renewReplicas(RenewReplicas command);
 
-        R reportDataVersion(ReportDataVersion command);
+        R reportRestart(ReportRestart command);
 
         R reportReach(ReportReach command);
 

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.FieldCodecs.StoredTopicPermission;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +67,8 @@ public final class CommandCodec {
             .add(38, Command.ReportReach.class)
             .add(39, Command.DrainNode.class)
             .add(40, Command.SetMemberWeights.class)
-            .add(50, Command.ReportDataVersion.class);
+            .addReadOnly(50, FieldCodecs.retired(32, new Command.ChangeReplicas(List.of())))
+            .add(51, Command.ReportRestart.class);
 
     private CommandCodec() {}
 

@@ -181,8 +181,8 @@ final class Decisions implements Command.Visitor<List<Change>> {
     }
 
     @Override
-    public List<Change> reportDataVersion(Command.ReportDataVersion command) {
-        return lifecycle.reportDataVersion(command.node(), command.version());
+    public List<Change> reportRestart(Command.ReportRestart command) {
+        return lifecycle.reportRestart(command);
     }
 
     @Override

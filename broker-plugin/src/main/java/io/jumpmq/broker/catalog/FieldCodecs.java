@@ -111,8 +111,16 @@ final class FieldCodecs {
         return RecordCodec.of(type).nullable();
     }
 
+    /** Reads a record of this many bytes that has no meaning any more, as one that changes nothing. */
+    static <T> Codec<T> retired(int bytes, T harmless) {
+        return new Codec<>((out, value) -> out.writeZero(bytes), in -> {
+            in.skipBytes(bytes);
+            return harmless;
+        });
+    }
+
     /** A count of 8 bytes, then the items. */
-    private static <T> Codec<List<T>> listOf(Codec<T> item) {
+    static <T> Codec<List<T>> listOf(Codec<T> item) {
         return new Codec<>(
                 (out, items) -> {
                     out.writeLong(items.size());

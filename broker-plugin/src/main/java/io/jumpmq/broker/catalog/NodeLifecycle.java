@@ -3,8 +3,11 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.Progress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /**
@@ -50,22 +53,24 @@ final class NodeLifecycle {
         return endBefore(node.next(0), Removal.keepingDurableExchanges(), exchange -> false);
     }
 
-    List<Change> reportDataVersion(Incarnation node, long version) {
-        long known = catalog.cluster().dataVersion(node.node());
-        List<Change> changes = new ArrayList<>();
-        if (version < known && catalog.cluster().awaitsDataVersion(node)) {
-            changes.addAll(new ReplicaPlan(catalog)
-                    .editAll(draft -> draft.mayHaveLostData(node.node()))
-                    .changes());
+    List<Change> reportRestart(Command.ReportRestart report) {
+        if (hasStarted(report.node())) {
+            return List.of();
         }
-        changes.add(new Change.DataVersionReported(node, Math.max(version, known)));
-        return changes;
+        Map<Long, Progress> progress = new HashMap<>();
+        report.replicas().forEach(replica -> progress.put(replica.storeId(), replica.progress()));
+        return new ReplicaPlan(catalog)
+                .editAll(draft -> draft.restarting(report.node().node(), progress))
+                .changes();
     }
 
-    /** A node that has not reported its data version, as its earlier incarnations did, runs on a copy from before replication began. */
+    private boolean hasStarted(Incarnation node) {
+        Incarnation known = catalog.incarnation(node.node());
+        return known != null && !known.endedBefore(node);
+    }
+
     List<Change> start(Incarnation now) {
-        Incarnation known = catalog.incarnation(now.node());
-        if (known != null && !known.endedBefore(now)) {
+        if (hasStarted(now)) {
             return List.of();
         }
         boolean isOnlyNode = catalog.cluster().members().size() == 1;
@@ -79,12 +84,7 @@ final class NodeLifecycle {
         if (catalog.cluster().replicates()) {
             changes.addAll(cleared(now.node())
                     .starting(now)
-                    .editAll(queue -> !endsBefore(queue, now), draft -> {
-                        if (catalog.cluster().awaitsDataVersion(now)) {
-                            draft.mayHaveLostData(now.node());
-                        }
-                        draft.restarted(now.node());
-                    })
+                    .editAll(queue -> !endsBefore(queue, now), draft -> draft.restarted(now.node()))
                     .changes());
         }
         return changes;

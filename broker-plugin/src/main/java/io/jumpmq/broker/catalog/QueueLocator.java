@@ -75,7 +75,8 @@ final class QueueLocator {
                 0,
                 null,
                 null,
-                false);
+                false,
+                List.of());
     }
 
     private static boolean isBalanced(Change.QueueDeclared queue, EffectivePolicy policy, boolean unlessSaid) {

@@ -1,10 +1,14 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.ReplicaSet.Candidate;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.Progress;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Only a replica in sync becomes the leader, and always in a new epoch.
- *   <li>Only the leader adds a replica to the in-sync set.
+ *   <li>Only the leader adds a replica to the in-sync set, as long as one in that set is up.
+ *   <li>A replica in sync whose node restarts becomes a candidate, since its disk may have been set back.
  *   <li>A slow or unreachable replica leaves that set only while the minimum stays in it.
  *   <li>A replica that may have lost data leaves it in any case, unless the queue never promised a second copy.
  *   <li>The minimum is a majority of the replicas, but rises only as far as replicas are in sync.
@@ -30,6 +35,7 @@ final class ReplicaDraft {
     private final boolean isQuorum;
     private final List<Replica> replicas;
     private final List<NodeId> inSync;
+    private final List<Candidate> candidates;
     private Incarnation leader;
     private long epoch;
     private int minimum;
@@ -48,6 +54,7 @@ final class ReplicaDraft {
         this.isQuorum = queue.settings().quorum();
         this.replicas = new ArrayList<>(before.replicas());
         this.inSync = new ArrayList<>(before.inSync());
+        this.candidates = new ArrayList<>(before.candidates());
         this.leader = before.leader();
         this.epoch = before.epoch();
         this.minimum = before.minimum();
@@ -74,10 +81,14 @@ final class ReplicaDraft {
             case ADD_IN_SYNC -> {
                 // A lost leader would be replaced in the same step, by a replica that no version has shown in sync.
                 if (has(node) && !inSync.contains(node) && reachesMinimum(leader.node())) {
-                    inSync.add(node);
+                    addToSync(node);
+                    dismissCandidates();
                 }
             }
-            case REMOVE_IN_SYNC -> removeFromSync(node);
+            case REMOVE_IN_SYNC -> {
+                dismissCandidates();
+                removeFromSync(node);
+            }
             case HAND_OVER -> {
                 boolean isWelcome = node.equals(successor) || (isQuorum && availability.isEligible(node));
                 if (inSync.contains(node) && !leads(node) && isWelcome && reachesMinimum(node)) {
@@ -99,8 +110,24 @@ final class ReplicaDraft {
         }
     }
 
+    private void addToSync(NodeId node) {
+        inSync.add(node);
+        dismiss(node);
+    }
+
+    /** Only a leader's request shows that the replicas in sync still run. Until then, the candidates may be needed to replace them. */
+    private void dismissCandidates() {
+        if (inSync.size() >= minimum) {
+            candidates.clear();
+        }
+    }
+
+    private void dismiss(NodeId node) {
+        candidates.removeIf(candidate -> candidate.node().equals(node));
+    }
+
     private void removeFromSync(NodeId node) {
-        if (!leads(node) && inSync.size() > minimum) {
+        if (!leads(node) && candidates.isEmpty() && inSync.size() > minimum) {
             inSync.remove(node);
         }
     }
@@ -133,10 +160,47 @@ final class ReplicaDraft {
                 >= minimum;
     }
 
+    /** Rule 10: a restart looks the same whether or not the disk was set back, so it counts as a possible loss of data. */
+    void restarting(NodeId node, Map<Long, Progress> progress) {
+        Replica replica = before.replicaOn(node);
+        if (isQuorum && replica != null && (inSync.contains(node) || before.isCandidate(node)) && !isOnlyCopy()) {
+            mayHaveLostData(node);
+            candidates.add(new Candidate(node, progress.getOrDefault(replica.storeId(), Progress.NONE)));
+        }
+    }
+
+    /** Whether the queue never promised a second copy. */
+    private boolean isOnlyCopy() {
+        return minimum == 1 && inSync.size() == 1 && candidates.isEmpty();
+    }
+
+    /**
+     * Rule 10: when no replica in sync is up, the candidate that has got furthest leads. It has every safe record if any of those
+     * compared has kept its data, so a majority is compared, or all that are left.
+     */
+    private void chooseCandidate() {
+        if (candidates.isEmpty() || inSync.stream().anyMatch(availability::isUp)) {
+            return;
+        }
+        List<Candidate> up = candidates.stream()
+                .filter(candidate -> availability.isUp(candidate.node()))
+                .toList();
+        if (up.size() >= Math.max(2, minimum) || (inSync.isEmpty() && up.size() == candidates.size())) {
+            NodeId furthest = Collections.min(
+                            up,
+                            Comparator.comparing(Candidate::progress)
+                                    .reversed()
+                                    .thenComparing(Candidate::node, bestLeaderFirst()))
+                    .node();
+            addToSync(furthest);
+            lead(furthest);
+        }
+    }
+
     void restarted(NodeId node) {
         if (leads(node) && inSync.contains(node)) {
             lead(node);
-            if (inSync.size() == 1) {
+            if (inSync.size() == 1 && candidates.isEmpty()) {
                 restartEpoch = epoch;
             }
         } else if (!isQuorum) {
@@ -148,9 +212,10 @@ final class ReplicaDraft {
     void mayHaveLostData(NodeId node) {
         replicas.replaceAll(replica ->
                 replica.node().equals(node) ? new Replica(node, replica.storeId(), replica.generation() + 1) : replica);
-        if (minimum > 1 || inSync.size() > 1) {
+        if (!isOnlyCopy()) {
             inSync.remove(node);
         }
+        dismiss(node);
     }
 
     /** Drops the replica of a node that has left the cluster; the queue has another. */
@@ -210,6 +275,7 @@ final class ReplicaDraft {
     }
 
     void force(NodeId node) {
+        candidates.clear();
         inSync.clear();
         inSync.add(node);
         minimum = 1;
@@ -223,6 +289,7 @@ final class ReplicaDraft {
 
     /** The new set; it has the old version if nothing has changed. */
     ReplicaSet finish() {
+        chooseCandidate();
         if (!inSync.contains(leader.node())) {
             best(node -> true).ifPresent(this::lead);
         }
@@ -266,19 +333,24 @@ final class ReplicaDraft {
                 restartEpoch,
                 successor,
                 leaving,
-                isMove);
+                isMove,
+                candidates);
     }
 
     /** The follower in sync that is the best leader, of those that qualify. */
     private Optional<NodeId> best(Predicate<NodeId> qualifies) {
         return inSync.stream()
                 .filter(node -> !leads(node) && qualifies.test(node))
-                .min(Comparator.<NodeId, Boolean>comparing(node -> !reachesMinimum(node))
-                        .thenComparing(availability.bestFirst())
-                        .thenComparing(node -> node.equals(leaving))
-                        .thenComparing(node -> !node.equals(successor))
-                        .thenComparingInt(plan::leads)
-                        .thenComparing(NodeAvailability.BY_ID));
+                .min(bestLeaderFirst());
+    }
+
+    private Comparator<NodeId> bestLeaderFirst() {
+        return Comparator.<NodeId, Boolean>comparing(node -> !reachesMinimum(node))
+                .thenComparing(availability.bestFirst())
+                .thenComparing(node -> node.equals(leaving))
+                .thenComparing(node -> !node.equals(successor))
+                .thenComparingInt(plan::leads)
+                .thenComparing(NodeAvailability.BY_ID);
     }
 
     private void lead(NodeId node) {
@@ -290,6 +362,7 @@ final class ReplicaDraft {
     private void drop(NodeId node) {
         replicas.removeIf(replica -> replica.node().equals(node));
         inSync.remove(node);
+        dismiss(node);
         if (node.equals(successor)) {
             successor = null;
             leaving = isMove ? null : leaving;
@@ -302,6 +375,9 @@ final class ReplicaDraft {
 
     /** Whether enough replicas stay in sync if this one is dropped. */
     private boolean canSpare(NodeId node) {
+        if (candidates.stream().anyMatch(candidate -> candidate.node().equals(node))) {
+            return false;
+        }
         return !inSync.contains(node) || inSync.size() > Math.min(minimum, majority(replicas.size() - 1));
     }
 

@@ -38,7 +38,7 @@ final class ReplicaOperations {
         long staying = set.inSync().stream()
                 .filter(other -> !other.equals(node) && availability().isUp(other))
                 .count();
-        if (set.inSync().contains(node) && staying < needed) {
+        if ((set.inSync().contains(node) || set.isCandidate(node)) && staying < needed) {
             throw refused("without " + name(node) + ", " + queue + " would have " + staying
                     + (staying == 1 ? " replica" : " replicas") + " online and in sync, and it needs " + needed
                     + ": add a replica, or wait until the others are in sync");

@@ -14,7 +14,7 @@ public record ReplicaRequest(String vhost, String name, long queueId, long versi
     public enum Kind {
         /** The replica has flushed every safe record, and the leader waits for it from now on. */
         ADD_IN_SYNC,
-        /** The replica is slow, full or unreachable. Skipped if fewer than the minimum would stay in sync. */
+        /** The replica is slow, full or unreachable, or a candidate that the leader does without. Skipped if fewer than the minimum would stay in sync. */
         REMOVE_IN_SYNC,
         /** The leader has resigned, and this replica, which is in sync, is to lead. */
         HAND_OVER,

@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.Progress;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param successor the replica that the leader is to hand over to, once that is in sync
  * @param leaving the replica that is dropped after that hand-over
  * @param isMove whether the successor was added to replace the leaving replica
+ * @param candidates the replicas that were in sync when their nodes restarted. No record becomes safe while there are any, so one that
+ *     has not lost data still has every safe record
  */
 public record ReplicaSet(
         List<Replica> replicas,
@@ -35,7 +38,8 @@ public record ReplicaSet(
         long restartEpoch,
         @Nullable NodeId successor,
         @Nullable NodeId leaving,
-        boolean isMove) {
+        boolean isMove,
+        List<Candidate> candidates) {
     /** The number of replicas of a quorum queue, unless an argument or a setting gives another. */
     public static final int DEFAULT_SIZE = 3;
 
@@ -44,16 +48,21 @@ public record ReplicaSet(
 
     private static final long POSITIONS_PER_EPOCH = 1L << 36;
 
+    /** A replica, and the progress that its node found on disk at its start. */
+    public record Candidate(NodeId node, Progress progress) {}
+
     public ReplicaSet {
         replicas = List.copyOf(replicas);
         inSync = List.copyOf(inSync);
+        candidates = List.copyOf(candidates);
     }
 
     /** The set of a queue that has had only this replica so far. */
     public static ReplicaSet of(QueueSite site, int size) {
         NodeId node = site.node().node();
         List<Replica> only = List.of(new Replica(node, site.id(), 1));
-        return new ReplicaSet(only, site.node(), 1, List.of(node), 1, size, 1, Long.MAX_VALUE, 0, null, null, false);
+        return new ReplicaSet(
+                only, site.node(), 1, List.of(node), 1, size, 1, Long.MAX_VALUE, 0, null, null, false, List.of());
     }
 
     /** The replica on a node, or null. */
@@ -71,7 +80,12 @@ public record ReplicaSet(
         return replicas.stream().map(Replica::node).toList();
     }
 
-    /** False when no replica is in sync: the queue is down until an operator forces a leader. */
+    /** Whether a node's replica is among the {@link #candidates}. */
+    public boolean isCandidate(NodeId node) {
+        return candidates.stream().anyMatch(candidate -> candidate.node.equals(node));
+    }
+
+    /** False when no replica is in sync: the queue is down until a candidate is chosen, or an operator forces a leader. */
     public boolean hasLeader() {
         return inSync.contains(leader.node());
     }

@@ -22,6 +22,9 @@ public interface ReplicaLog extends MessageLog {
     /** Sets the delivery count and the death of a message, if the position holds one. */
     void setState(long position, int deliveryCount, @Nullable DeathReason death);
 
+    /** Records the replica's {@link Progress}. It reaches the disk only after all earlier calls have. */
+    void saveProgress(long epoch, long step);
+
     void inventory(Receiver<Inventory> receiver);
 
     /** Describes what the log holds now, for a queue that starts to run on it. */

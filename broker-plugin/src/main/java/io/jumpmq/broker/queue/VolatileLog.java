@@ -69,6 +69,11 @@ public final class VolatileLog implements ReplicaLog {
     }
 
     @Override
+    public void saveProgress(long epoch, long step) {
+        // No later start could read it.
+    }
+
+    @Override
     public void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
         receiver.receive(new Loaded(0, List.of()));
     }

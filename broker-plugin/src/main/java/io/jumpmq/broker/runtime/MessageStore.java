@@ -3,13 +3,14 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LogListener;
+import io.jumpmq.broker.queue.Progress;
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.ReplicaLog;
 import io.jumpmq.broker.queue.VolatileLog;
 import io.jumpmq.metrics.StoreFigures;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Map;
 
 /** Where the node keeps messages. */
 public interface MessageStore {
@@ -46,13 +47,8 @@ public interface MessageStore {
         }
 
         @Override
-        public long dataVersion() {
-            return 0;
-        }
-
-        @Override
-        public CompletableFuture<?> writeDataVersion(long version) {
-            return CompletableFuture.completedFuture(null);
+        public Map<Long, Progress> progressAtStart() {
+            return Map.of();
         }
 
         @Override
@@ -128,11 +124,8 @@ public interface MessageStore {
     /** Removes that mark, once the catalog has durably recorded the loss. Any thread; takes effect a moment later. */
     void clearLostData();
 
-    /** The number that was last written with {@link #writeDataVersion}; 0: none. Any thread. */
-    long dataVersion();
-
-    /** Durably writes a number by which a cluster recognizes an older copy of the data directory. Any thread. */
-    CompletableFuture<?> writeDataVersion(long version);
+    /** How far each replica had got when the store was opened, by its id. Any thread. */
+    Map<Long, Progress> progressAtStart();
 
     /** Opens a backup of all that is flushed. Any thread but a loop's: it waits for the disk. */
     Backup backup() throws IOException;

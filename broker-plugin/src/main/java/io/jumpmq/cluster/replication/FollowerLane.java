@@ -183,6 +183,7 @@ final class FollowerLane implements LaneHandler {
             return;
         }
         switch (type) {
+            case PROGRESS -> log.saveProgress(position, value);
             case DELETE -> log.delete(position);
             case DELETE_RANGE -> log.deleteAll(position, value);
             case STATE -> log.setState(position, Inventory.count((int) value), Inventory.death((int) value));

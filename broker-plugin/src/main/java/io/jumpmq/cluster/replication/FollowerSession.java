@@ -259,6 +259,13 @@ final class FollowerSession {
         leadership.healing().fetched(this, position, message);
     }
 
+    /** Only a follower that lacks nothing shares the leader's progress. */
+    void saveProgress(long epoch, long step) {
+        if (state == ReplicationStatus.State.FOLLOWING) {
+            lane.send(Protocol.Request.PROGRESS, id, epoch, step);
+        }
+    }
+
     // Flushes.
 
     void mark(Safety.Mark mark) {

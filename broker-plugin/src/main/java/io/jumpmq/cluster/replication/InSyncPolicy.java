@@ -80,6 +80,11 @@ final class InSyncPolicy {
     void review(ReplicaSet set) {
         int healthy = healthy(set);
         long majorityMark = majorityMark(set);
+        if (!set.candidates().isEmpty() && 1 + count(set, FollowerSession::isFollowing) >= set.minimum()) {
+            leadership
+                    .proposals()
+                    .propose(set, Kind.REMOVE_IN_SYNC, set.candidates().get(0).node());
+        }
         for (FollowerSession follower : leadership.sessions()) {
             boolean fails = follower.trail(majorityMark) >= SLOW_MILLIS || isGone(follower);
             if (!set.inSync().contains(follower.node())) {

@@ -185,9 +185,12 @@ final class Leadership {
         return Objects.requireNonNull(set).epoch();
     }
 
-    /** Rule 1: with fewer replicas in sync than the minimum, nothing is safe. */
-    boolean hasEnoughInSync() {
-        return set != null && !hasEnded && set.inSync().size() >= set.minimum();
+    /** Rule 1: with fewer replicas in sync than the minimum, nothing is safe. Rule 10: nor while there are candidates. */
+    boolean mayConfirm() {
+        return set != null
+                && !hasEnded
+                && set.inSync().size() >= set.minimum()
+                && set.candidates().isEmpty();
     }
 
     /** Whether confirms wait until another follower has caught up. */

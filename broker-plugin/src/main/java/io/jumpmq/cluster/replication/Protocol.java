@@ -41,7 +41,9 @@ final class Protocol {
         /** Asks for a sign of life. */
         PING,
         /** An elastic queue's assignment table. */
-        TABLE
+        TABLE,
+        /** An epoch and a step: the follower has been sent all that the leader had written by then. */
+        PROGRESS
     }
 
     /** From the follower. The ordinal is the type, so new ones go last. */

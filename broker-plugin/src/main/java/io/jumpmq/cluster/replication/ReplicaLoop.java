@@ -104,8 +104,8 @@ final class ReplicaLoop {
         loop.schedule(this::sweep, SWEEP_MILLIS);
     }
 
-    /** Marks a queue's records when this turn ends. One flush serves all queues. */
-    void markAtTurnEnd(Safety safety) {
+    /** Ends a queue's records when this turn ends. One flush serves all queues. */
+    void atTurnEnd(Safety safety) {
         if (written.isEmpty()) {
             loop.atTurnEnd(endTurn);
         }
@@ -116,13 +116,16 @@ final class ReplicaLoop {
         List<Safety> queues = written;
         written = new ArrayList<>();
         long nanos = loop.nanoTime();
-        List<Safety.Mark> marks = new ArrayList<>(queues.size());
-        queues.forEach(queue -> marks.add(queue.mark(nanos)));
-        node.store().whenFlushed(loop, () -> {
-            for (int i = 0; i < queues.size(); i++) {
-                queues.get(i).flushedHere(marks.get(i));
+        List<Runnable> marked = new ArrayList<>(queues.size());
+        for (Safety queue : queues) {
+            Safety.Mark mark = queue.endTurn(nanos);
+            if (mark != null) {
+                marked.add(() -> queue.flushedHere(mark));
             }
-        });
+        }
+        if (!marked.isEmpty()) {
+            node.store().whenFlushed(loop, () -> marked.forEach(Runnable::run));
+        }
     }
 
     /** Proposes a request to the catalog, in one command with the others of this turn. */

@@ -30,6 +30,7 @@ final class ReplicatingLog implements MessageLog {
     private @Nullable LogListener queue;
     private boolean isReplicating;
     private long lastPersistent = -1;
+    private long step;
 
     ReplicatingLog(Leadership leadership, LocalReplica replica) {
         this.leadership = leadership;
@@ -98,6 +99,7 @@ final class ReplicatingLog implements MessageLog {
     private void deleted(long first, long last) {
         for (FollowerSession follower : leadership.sessions()) {
             follower.delete(first, last);
+            leadership.safety().written();
         }
     }
 
@@ -116,6 +118,7 @@ final class ReplicatingLog implements MessageLog {
     private void stateChanged(QueueEntry entry, @Nullable DeathReason death) {
         for (FollowerSession follower : leadership.sessions()) {
             follower.setState(entry.position(), Inventory.state(entry.deliveryCount(), death));
+            leadership.safety().written();
         }
     }
 
@@ -124,6 +127,17 @@ final class ReplicatingLog implements MessageLog {
         local.annotated(entry, persistent);
         for (FollowerSession follower : leadership.sessions()) {
             follower.replace(entry.stored(persistent));
+            leadership.safety().written();
+        }
+    }
+
+    /** Rule 10: ends a turn's records with a step that is higher than all before it, on every replica that has those records. */
+    void saveProgress() {
+        if (leadership.isQuorum() && leadership.sessions().length > 0) {
+            local.saveProgress(leadership.epoch(), ++step);
+            for (FollowerSession follower : leadership.sessions()) {
+                follower.saveProgress(leadership.epoch(), step);
+            }
         }
     }
 

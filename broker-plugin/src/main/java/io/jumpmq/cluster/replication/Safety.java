@@ -24,6 +24,7 @@ final class Safety {
     private final Leadership leadership;
     private final ArrayDeque<Mark> unsafe = new ArrayDeque<>(0);
     private List<Runnable> waiting = List.of();
+    private boolean isTurnEndDue;
     private boolean isMarkDue;
     private long lastMark;
     private long lastAwaited;
@@ -64,14 +65,25 @@ final class Safety {
     }
 
     void requestMark() {
-        if (!isMarkDue) {
-            isMarkDue = true;
-            shared.markAtTurnEnd(this);
+        isMarkDue = true;
+        written();
+    }
+
+    /** The queue has written to its log in this turn. */
+    void written() {
+        if (!isTurnEndDue) {
+            isTurnEndDue = true;
+            shared.atTurnEnd(this);
         }
     }
 
-    /** Ends this turn's records, on all replicas. */
-    Mark mark(long nanos) {
+    /** Ends this turn's records, on all replicas. Returns their mark, or null if none of them is awaited. */
+    @Nullable Mark endTurn(long nanos) {
+        isTurnEndDue = false;
+        leadership.log().saveProgress();
+        if (!isMarkDue) {
+            return null;
+        }
         isMarkDue = false;
         Mark mark = new Mark(++lastMark, position, bytes, shared.runningMillis(), nanos, waiting);
         waiting = List.of();
@@ -92,7 +104,7 @@ final class Safety {
 
     /** Releases what has become safe. To be called when a replica has flushed, or the awaited ones have changed. */
     void advance() {
-        long flushed = leadership.hasEnoughInSync() ? flushedHere : 0;
+        long flushed = leadership.mayConfirm() ? flushedHere : 0;
         for (FollowerSession follower : leadership.sessions()) {
             if (follower.isAwaited()) {
                 flushed = Math.min(flushed, follower.flushed());

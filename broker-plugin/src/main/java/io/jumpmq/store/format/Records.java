@@ -95,6 +95,9 @@ public final class Records {
     /** An elastic queue's assignment table, which replaces the one before: {@code long queue, bytes}. */
     public static final byte TABLE = 22;
 
+    /** How far a replica has got, which replaces the record before: {@code long queue, long epoch, long step}. */
+    public static final byte PROGRESS = 23;
+
     public static final byte PERSISTENT = 1;
 
     /** A flag of a damaged message: its bucket follows. */
@@ -366,7 +369,7 @@ public final class Records {
                 int count = in.limit() - at < fixed ? -1 : in.getInt(at + 1 + Long.BYTES);
                 yield count < 0 || count > MAX_DELETIONS ? Integer.MAX_VALUE : fixed + count * Long.BYTES;
             }
-            case RANGE_DELETED -> 1 + 3 * Long.BYTES;
+            case RANGE_DELETED, PROGRESS -> 1 + 3 * Long.BYTES;
             case QUEUE_DELETED -> 1 + Long.BYTES;
             case RETURNED -> 1 + 2 * Long.BYTES + Integer.BYTES;
             case DAMAGED ->

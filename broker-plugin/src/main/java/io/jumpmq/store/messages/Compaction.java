@@ -57,15 +57,14 @@ final class Compaction {
         if (oldest == writer.active()) {
             return null;
         }
+        long rewritten = index.tables().bytes() + index.progress().bytes();
         if (oldest.liveBytes > 0) {
-            if (carrying == null
-                    && segments.diskBytes()
-                            <= 2 * (index.liveBytes() + index.tables().bytes()) + 2 * segmentBytes) {
+            if (carrying == null && segments.diskBytes() <= 2 * (index.liveBytes() + rewritten) + 2 * segmentBytes) {
                 return null;
             }
             carry(oldest);
-        } else if (segments.diskBytes() <= 2 * index.tables().bytes()) {
-            return null; // The tables would fill as many new segments as they leave.
+        } else if (segments.diskBytes() <= 2 * rewritten) {
+            return null; // Tables and progress would fill as many new segments as they leave.
         }
         if (oldest.liveBytes > 0 || !isFlushedAsEmpty(oldest)) {
             return null;
@@ -75,7 +74,7 @@ final class Compaction {
         return oldest;
     }
 
-    /** Whether the records that emptied a segment are flushed: copies, replacements, tables, and deletions that count in their order. */
+    /** Whether the records that emptied a segment are flushed: copies, replacements, tables, progress and ordered deletions. */
     private boolean isFlushedAsEmpty(Segment oldest) throws IOException {
         if (emptied == null || emptyThrough < oldest.number) {
             for (Segment segment : segments.all()) {
@@ -84,6 +83,7 @@ final class Compaction {
                 }
                 emptyThrough = segment.number;
             }
+            index.progress().carry(emptyThrough, writer);
             index.tables().carry(emptyThrough, writer);
             emptied = writer.end();
         }

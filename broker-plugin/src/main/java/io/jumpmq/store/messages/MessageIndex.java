@@ -28,6 +28,7 @@ public final class MessageIndex {
     private final Map<Long, QueueIndex> queues = new ConcurrentHashMap<>();
     private final Quarantine quarantine = new Quarantine();
     private final AssignmentTables tables = new AssignmentTables();
+    private final ReplicaProgress progress = new ReplicaProgress();
     private final QueueIndex.Replaced free = this::free;
     private long liveBytes;
     private boolean stoppedInOrder;
@@ -52,6 +53,11 @@ public final class MessageIndex {
     /** The assignment tables of elastic queues. */
     public AssignmentTables tables() {
         return tables;
+    }
+
+    /** How far the replicas of quorum queues have got. */
+    public ReplicaProgress progress() {
+        return progress;
     }
 
     /** Bytes of records of messages that are there. Any thread; a moment old. */
@@ -139,7 +145,7 @@ public final class MessageIndex {
         return queues.keySet().stream().mapToLong(Long::longValue).max().orElse(0);
     }
 
-    /** The ids of all queues that have messages or a table here. */
+    /** The ids of all queues that have messages, a table or progress here. */
     public Set<Long> queues() {
         return Set.copyOf(queues.keySet());
     }
@@ -238,6 +244,7 @@ public final class MessageIndex {
     void removeQueue(long queue) {
         quarantine.remove(queue);
         tables.remove(queue);
+        progress.remove(queue);
         QueueIndex index = queues.remove(queue);
         if (index != null) {
             index.visit(0, (position, place, size, body) -> {

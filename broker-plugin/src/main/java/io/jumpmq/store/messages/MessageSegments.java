@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Priorities;
+import io.jumpmq.broker.queue.Progress;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.NotWrittenException;
 import io.jumpmq.store.format.DamageHandler;
@@ -166,6 +167,12 @@ public final class MessageSegments {
     public void saveTable(long queue, byte[] table) {
         index.of(queue); // So that the table is deleted with its queue.
         index.tables().save(queue, table);
+    }
+
+    /** Replaces a replica's progress. It is written behind the deletions and states that are pending. */
+    public void saveProgress(long queue, Progress reached) {
+        index.of(queue); // So that the record is deleted with its queue.
+        index.progress().save(queue, reached);
     }
 
     /** Deletes a message; without effect if it is not there. */

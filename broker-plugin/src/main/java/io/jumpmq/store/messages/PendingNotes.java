@@ -11,7 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Deletions and changes of state that the index has and the log does not yet. When the disk is full, they wait here for room. */
+/** Deletions, changes of state and progress that the index has and the log does not yet. When the disk is full, they wait here for room. */
 final class PendingNotes {
     private static final int RANGE_SIZE = Records.size(3);
     private static final int STATE_SIZE = Records.padded(Records.ENVELOPE + 1 + 2 * Long.BYTES + Integer.BYTES);
@@ -48,7 +48,11 @@ final class PendingNotes {
     }
 
     boolean isEmpty() {
-        return messages.isEmpty() && queues.isEmpty() && ranges.isEmpty() && states.isEmpty();
+        return !hasChanges() && index.progress().isWritten();
+    }
+
+    private boolean hasChanges() {
+        return !(messages.isEmpty() && queues.isEmpty() && ranges.isEmpty() && states.isEmpty());
     }
 
     /** Whether deletions must be written before this message: a start would apply them to it otherwise. */
@@ -95,6 +99,9 @@ final class PendingNotes {
             writer.endRecord();
             queues.remove();
             SegmentSummary.queueDeleted(writer.active().summary, deleted);
+        }
+        if (!hasChanges()) {
+            index.progress().write(writer);
         }
     }
 

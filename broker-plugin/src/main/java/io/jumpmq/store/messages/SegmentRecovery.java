@@ -1,5 +1,6 @@
 package io.jumpmq.store.messages;
 
+import io.jumpmq.broker.queue.Progress;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.format.DamageHandler;
@@ -325,6 +326,8 @@ public final class SegmentRecovery {
                 case Records.QUEUE_DELETED -> queueDeleted(in.getLong(at + 1));
                 case Records.RETURNED -> returned(in.getLong(at + 1), in.getLong(at + 9), in.getInt(at + 17));
                 case Records.TABLE -> table(in.getLong(at + 1), scan.offset(), scan.size());
+                case Records.PROGRESS ->
+                    progress(in.getLong(at + 1), new Progress(in.getLong(at + 9), in.getLong(at + 17)));
                 case Records.SEEN -> log.index().of(in.getLong(at + 1)).seen = in.getLong(at + 9);
                 case Records.START, Records.FLUSHED, Records.STOPPED -> {}
                 default -> damage.found(segment.file.name(), scan.offset(), "unknown record type " + scan.type());
@@ -369,6 +372,13 @@ public final class SegmentRecovery {
             SegmentSummary.table(segment.summary, queue, offset, size);
             log.index().of(queue); // So that the table is deleted with its queue.
             log.index().tables().found(queue, new AssignmentTables.Location(segment, offset, size));
+        }
+
+        @Override
+        public void progress(long queue, Progress progress) {
+            SegmentSummary.progress(segment.summary, queue, progress);
+            log.index().of(queue); // So that the record is deleted with its queue.
+            log.index().progress().found(queue, progress, segment.number);
         }
 
         @Override

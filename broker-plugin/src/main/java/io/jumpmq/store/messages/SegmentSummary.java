@@ -1,5 +1,6 @@
 package io.jumpmq.store.messages;
 
+import io.jumpmq.broker.queue.Progress;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
@@ -34,6 +35,8 @@ public final class SegmentSummary {
         void damaged(DamagedMessage message, long offset, int size, int bodyBytes, int bucket);
 
         void table(long queue, long offset, int size);
+
+        void progress(long queue, Progress progress);
     }
 
     private static final int TRAILER = Long.BYTES + Long.BYTES + Integer.BYTES;
@@ -66,6 +69,10 @@ public final class SegmentSummary {
 
     static void table(Varints out, long queue, long offset, int size) {
         out.put(Records.TABLE).put(queue).put(offset / Records.ALIGNMENT).put(size / Records.ALIGNMENT);
+    }
+
+    static void progress(Varints out, long queue, Progress progress) {
+        out.put(Records.PROGRESS).put(queue).put(progress.epoch()).put(progress.step());
     }
 
     static void deleted(Varints out, long queue, long position) {
@@ -137,6 +144,11 @@ public final class SegmentSummary {
             }
 
             @Override
+            public void progress(long queue, Progress progress) {
+                // It is not a message.
+            }
+
+            @Override
             public void deleted(long queue, long position) {
                 messages.remove(List.of(queue, position));
             }
@@ -173,6 +185,8 @@ public final class SegmentSummary {
                 case Records.RETURNED -> reader.returned(Varints.get(in), Varints.get(in), (int) Varints.get(in));
                 case Records.DAMAGED -> readDamaged(in, reader);
                 case Records.TABLE -> reader.table(Varints.get(in), aligned(in), (int) aligned(in));
+                case Records.PROGRESS ->
+                    reader.progress(Varints.get(in), new Progress(Varints.get(in), Varints.get(in)));
                 default -> throw new BufferUnderflowException();
             }
         }

@@ -43,6 +43,7 @@ public final class RecordFormatter {
             case Records.ENTRY -> "entry";
             case Records.GIVEN_UP -> "given-up";
             case Records.TABLE -> "table";
+            case Records.PROGRESS -> "progress";
             default -> "unknown";
         };
     }
@@ -101,6 +102,8 @@ public final class RecordFormatter {
             case Records.ENTRY ->
                 "index " + in.getLong(at + 1) + " term " + in.getLong(at + 9) + ", " + (length - 17) + " bytes";
             case Records.GIVEN_UP -> "entries from index " + in.getLong(at + 1) + " on";
+            case Records.PROGRESS ->
+                queue.apply(in.getLong(at + 1)) + ", epoch " + in.getLong(at + 9) + " step " + in.getLong(at + 17);
             case Records.TABLE -> queue.apply(in.getLong(at + 1)) + ", " + (length - Records.TABLE_FIXED) + " bytes";
             default -> "";
         };

@@ -227,7 +227,6 @@ final class StoreRepair {
                 || change instanceof Change.MemberRemoved
                 || change instanceof Change.CatalogVersionRaised
                 || change instanceof Change.AvailabilityChanged
-                || change instanceof Change.DataVersionReported
                 || change instanceof Change.Diverged
                 || change instanceof Change.LogApplied
                 || change instanceof Change.RequestDecided;

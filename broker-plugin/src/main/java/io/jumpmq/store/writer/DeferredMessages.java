@@ -1,9 +1,11 @@
 package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.Progress;
 import io.jumpmq.store.messages.DeliveryState;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -20,6 +22,9 @@ final class DeferredMessages {
 
     /** An action to be run once all before it is flushed. */
     record Barrier(Runnable action) implements Step {}
+
+    /** The progress of replicas, which counts once all before it is written. */
+    record Reached(Map<QueueLog, Progress> progress) implements Step {}
 
     /** A message that waits for room. */
     static final class Deferred implements Step {
@@ -49,6 +54,13 @@ final class DeferredMessages {
 
     void add(Barrier barrier) {
         steps.add(barrier);
+    }
+
+    void add(QueueLog log, Progress progress) {
+        if (!(steps.peekLast() instanceof Reached)) {
+            steps.add(new Reached(new LinkedHashMap<>()));
+        }
+        ((Reached) steps.getLast()).progress.put(log, progress);
     }
 
     /**

@@ -4,6 +4,7 @@ import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.LogListener.Recovered;
+import io.jumpmq.broker.queue.Progress;
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.ReplicaLog;
 import io.jumpmq.broker.runtime.Backup;
@@ -12,7 +13,6 @@ import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.metrics.DiskCounters;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.metrics.StoreFigures;
-import io.jumpmq.store.catalog.DataVersionFile;
 import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.SlotReader;
@@ -22,7 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -58,7 +57,7 @@ public final class DiskMessageStore implements MessageStore {
     private final LogReader reader;
     private final Backups backups;
     private final LostDataMark lostData;
-    private final DataVersionFile dataVersion;
+    private final Map<Long, Progress> progressAtStart;
     private final DiskCounters diskCounters;
     private final StoreCounters counters = new StoreCounters();
     private final OpenQueues queues = new OpenQueues();
@@ -74,7 +73,6 @@ public final class DiskMessageStore implements MessageStore {
             Options options,
             SlotReader slots,
             LostDataMark lostData,
-            DataVersionFile dataVersion,
             Backups backups,
             DiskCounters diskCounters) {
         this.context = context;
@@ -82,7 +80,7 @@ public final class DiskMessageStore implements MessageStore {
         this.maxUnflushedBytes = options.maxUnflushedBytes;
         this.backups = backups;
         this.lostData = lostData;
-        this.dataVersion = dataVersion;
+        this.progressAtStart = segments.index().progress().all();
         this.diskCounters = diskCounters;
         DeferredMessages deferred = new DeferredMessages();
         this.reader = new LogReader(segments, deferred, slots, options.stopsAtDamage, counters, this::ask);
@@ -165,22 +163,8 @@ public final class DiskMessageStore implements MessageStore {
     }
 
     @Override
-    public long dataVersion() {
-        return dataVersion.version();
-    }
-
-    @Override
-    public CompletableFuture<?> writeDataVersion(long version) {
-        CompletableFuture<?> written = new CompletableFuture<>();
-        context.files().run(() -> {
-            try {
-                dataVersion.write(version);
-                written.complete(null);
-            } catch (IOException e) {
-                written.completeExceptionally(e);
-            }
-        });
-        return written;
+    public Map<Long, Progress> progressAtStart() {
+        return progressAtStart;
     }
 
     @Override

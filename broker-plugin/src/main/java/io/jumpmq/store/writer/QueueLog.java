@@ -122,6 +122,11 @@ final class QueueLog implements ReplicaLog {
     }
 
     @Override
+    public void saveProgress(long epoch, long step) {
+        outbox.add(WriteBatch.PROGRESS, this, epoch, step);
+    }
+
+    @Override
     public void inventory(Receiver<Inventory> receiver) {
         outbox.add(round -> {
             isReplica = true;

@@ -14,6 +14,7 @@ final class WriteBatch {
     static final byte DELETE_QUEUE = 6;
     static final byte RETURNED = 7;
     static final byte REQUEST = 8;
+    static final byte PROGRESS = 9;
 
     byte[] kinds;
 

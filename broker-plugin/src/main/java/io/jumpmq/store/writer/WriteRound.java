@@ -1,11 +1,13 @@
 package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.Progress;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegments.Commit;
 import io.jumpmq.store.writer.DeferredMessages.Barrier;
 import io.jumpmq.store.writer.DeferredMessages.Deferred;
+import io.jumpmq.store.writer.DeferredMessages.Reached;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,6 +103,21 @@ final class WriteRound {
         }
     }
 
+    /** Progress must not reach the disk before the messages that it vouches for. */
+    private void saveProgress(QueueLog log, Progress progress) {
+        if (!deferred.isEmpty()) {
+            deferred.add(log, progress);
+        } else {
+            noteProgress(log, progress);
+        }
+    }
+
+    private void noteProgress(QueueLog log, Progress progress) {
+        if (queues.log(log.queue) == log) {
+            segments.saveProgress(log.queue, progress);
+        }
+    }
+
     /** Takes up again what waited for room, as long as there is some and the round is smaller than this. */
     void resumeDeferred(long maxBytes) throws IOException {
         while (!deferred.isEmpty() && bytes < maxBytes && resume(deferred.first())) {
@@ -114,6 +131,8 @@ final class WriteRound {
                 return false;
             }
             afterFlush(barrier.action());
+        } else if (step instanceof Reached reached) {
+            reached.progress().forEach(this::noteProgress);
         } else if (step instanceof Deferred first) {
             if (first.message != null) {
                 if (!segments.makeRoom(first.log.queue, first.message)) {
@@ -178,6 +197,7 @@ final class WriteRound {
                 queues.delete(log.queue);
                 segments.deleteQueue(log.queue);
             }
+            case WriteBatch.PROGRESS -> saveProgress(log, new Progress(one, two));
             default -> {
                 segments.returned(log.queue, one, (int) two);
                 deferred.returned(log, one, (int) two);

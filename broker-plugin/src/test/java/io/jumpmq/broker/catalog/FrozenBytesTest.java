@@ -80,7 +80,8 @@ class FrozenBytesTest {
         for (Sample sample : CHANGES) {
             // These last fields were added later, so a record is complete without them.
             boolean hasOptionalEnd = sample.fields().endsWith("defaultQueueType=quorum)")
-                    || sample.fields().endsWith("elastic=true)");
+                    || sample.fields().endsWith("elastic=true)")
+                    || sample.fields().contains("Candidate(");
             assertThat(readablePrefixes(sample, FrozenBytesTest::change))
                     .as(sample.fields())
                     .hasSize(hasOptionalEnd ? 1 : 0);

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.NodeAvailability.Cut;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.Progress;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -198,17 +199,40 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aNodeThatStartsWithALowerDataVersionOrWithoutOneHasLostData() {
-        for (int number = 1; number <= 3; number++) {
-            cluster.run(new Command.ReportDataVersion(cluster.catalog.incarnation(node(number)), 7));
-        }
-        cluster.run(new Command.ReportDataVersion(cluster.next(1), 6));
-        cluster.run(new Command.ReportDataVersion(cluster.next(2), 7));
-        for (int number = 1; number <= 3; number++) {
-            cluster.start(number);
-        }
+    void aRestartedReplicaLeadsOnlyWhenNoOtherIsUpAndItHasGotFurthest() {
+        restart(1, new Progress(1, 9));
+        restart(2, new Progress(2, 1));
+        assertThat(set().inSync()).isEqualTo(nodes(3));
+        restart(3, new Progress(1, 8));
         assertThat(set().inSync()).isEqualTo(nodes(2));
-        assertThat(cluster.catalog.cluster().dataVersion(node(1))).isEqualTo(7);
+        assertThat(leader()).isEqualTo(node(2));
+
+        cluster.ask("q", ADD_IN_SYNC, 3);
+        assertThat(set().candidates()).isEmpty();
+    }
+
+    @Test
+    void aCandidateIsNotRemovedWhileTheQueueMayNeedIt() {
+        restart(1, Progress.NONE);
+        restart(2, Progress.NONE);
+        assertThatThrownBy(() -> cluster.run(new Command.RemoveReplica(V, "q", node(1))))
+                .hasMessageContaining("wait until the others are in sync");
+    }
+
+    @Test
+    void aLoneCandidateLeadsOnceNoOtherIsExpected() {
+        cluster.ask("q", REMOVE_IN_SYNC, 3);
+        restart(1, Progress.NONE);
+        assertThat(set().inSync()).isEqualTo(nodes(2));
+        cluster.run(new Command.RenewReplicas(node(2)));
+        assertThat(set().inSync()).isEqualTo(nodes(1));
+    }
+
+    private void restart(int number, Progress progress) {
+        long storeId = set().replicaOn(node(number)).storeId();
+        cluster.run(new Command.ReportRestart(
+                cluster.next(number), List.of(new Command.ReportRestart.Stored(storeId, progress))));
+        cluster.start(number);
     }
 
     @Test
