@@ -12,7 +12,6 @@ final class EmptyResumption {
     private final FailoverQueue queue;
     private final Origins.OriginLoop origin;
     private final long startMillis;
-    private long delayMillis = Retries.FIRST_DELAY_MILLIS;
 
     EmptyResumption(FailoverQueue queue, Origins.OriginLoop origin) {
         this.queue = queue;
@@ -36,11 +35,11 @@ final class EmptyResumption {
             return; // The loop has resumed by itself since.
         }
         leader.detach(origin.loop);
+        long waitedMillis = origin.loop.nowMillis() - startMillis;
         if (reply instanceof QueueReply.Answered<Resumed>) {
             queue.noteUp();
-        } else if (origin.loop.nowMillis() - startMillis < Retries.LEADER_WAIT_MILLIS) {
-            origin.loop.schedule(this::send, delayMillis);
-            delayMillis = Retries.after(delayMillis);
+        } else if (waitedMillis < Retries.LEADER_WAIT_MILLIS) {
+            origin.loop.schedule(this::send, Retries.delayMillis(waitedMillis));
         }
     }
 }

@@ -30,7 +30,6 @@ final class OriginQueue {
     /** A time without an open attachment. */
     private static final class Pause {
         final long startMillis;
-        long delayMillis = Retries.FIRST_DELAY_MILLIS;
         boolean isRetryScheduled;
 
         Pause(long startMillis) {
@@ -63,6 +62,10 @@ final class OriginQueue {
     private long position;
 
     private long positionMillis;
+
+    /** When the catalog last began an epoch. Its leader is about to start, however long the pause has lasted. */
+    private long epochMillis;
+
     private boolean isCheckpointScheduled;
 
     OriginQueue(FailoverQueue queue, Origins.OriginLoop origin) {
@@ -129,6 +132,7 @@ final class OriginQueue {
     void follow(Route next) {
         Route before = route;
         route = next;
+        epochMillis = next.epoch() == before.epoch() ? epochMillis : loop.nowMillis();
         Attachment current = attachment;
         boolean isSameLeader = before.leadsTo(next.site());
         if (next.replicas() == null) {
@@ -379,8 +383,7 @@ final class OriginQueue {
                         resume();
                     }
                 },
-                current.delayMillis);
-        current.delayMillis = Retries.after(current.delayMillis);
+                Retries.delayMillis(now - Math.max(current.startMillis, epochMillis)));
     }
 
     private Pause pause() {
