@@ -20,18 +20,18 @@ final class ResumptionRoll {
 
     private final Loop loop;
     private final NodeId self;
-    private final Supplier<Set<NodeId>> connected;
+    private final Supplier<Set<NodeId>> awaited;
 
     /** For each node that has begun to resume, the loops that have not. */
     private final Map<NodeId, BitSet> missing = new HashMap<>(0);
 
     private final List<Runnable> waiting = new ArrayList<>(0);
 
-    /** @param connected the other nodes to wait for */
-    ResumptionRoll(Loop loop, NodeId self, Supplier<Set<NodeId>> connected) {
+    /** @param awaited the nodes to wait for */
+    ResumptionRoll(Loop loop, NodeId self, Supplier<Set<NodeId>> awaited) {
         this.loop = loop;
         this.self = self;
-        this.connected = connected;
+        this.awaited = awaited;
     }
 
     void resumed(Origin origin) {
@@ -47,7 +47,7 @@ final class ResumptionRoll {
         return all;
     }
 
-    /** Runs an action once all loops of this node and the connected ones have resumed, or after {@value #MAX_WAIT_MILLIS} ms. */
+    /** Runs an action once all loops of this node and the awaited ones have resumed, or after {@value #MAX_WAIT_MILLIS} ms. */
     void whenComplete(Runnable action) {
         waiting.add(action);
         check(action, FIRST_CHECK_MILLIS, loop.nowMillis() + MAX_WAIT_MILLIS);
@@ -64,7 +64,7 @@ final class ResumptionRoll {
     }
 
     private boolean isComplete() {
-        return hasResumed(self) && connected.get().stream().allMatch(this::hasResumed);
+        return hasResumed(self) && awaited.get().stream().allMatch(this::hasResumed);
     }
 
     private boolean hasResumed(NodeId node) {

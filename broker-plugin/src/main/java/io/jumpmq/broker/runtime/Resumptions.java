@@ -1,7 +1,10 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.ConsumerExit;
@@ -78,10 +81,20 @@ final class Resumptions {
         this.roll = new ResumptionRoll(loop, context.incarnation().node(), this::awaitedNodes);
     }
 
-    /** The lanes of a node that has lost power stay open for a while, but the catalog already has it as down. */
+    /**
+     * The members that the catalog has as up, and the connected routers. Lanes alone do not tell: those to a node that has just started
+     * may not be open yet, and those from a node that has lost power stay open for a while.
+     */
     private Set<NodeId> awaitedNodes() {
+        Catalog catalog = context.commands().catalog();
+        NodeAvailability availability = catalog.cluster().availability();
         Set<NodeId> nodes = new HashSet<>(context.queues().placement().visitors());
-        context.commands().catalog().cluster().availability().down().forEach(nodes::remove);
+        for (Member member : catalog.cluster().members()) {
+            if (availability.connects(context.incarnation().node(), member.id())) {
+                nodes.add(member.id());
+            }
+        }
+        availability.down().forEach(nodes::remove);
         return nodes;
     }
 

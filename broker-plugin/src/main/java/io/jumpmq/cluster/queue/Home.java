@@ -94,7 +94,7 @@ final class Home {
         connectAll();
     }
 
-    /** The node has a replica of a queue. Lanes open before it leads, because a new leader waits only for connected nodes. */
+    /** The node has a replica of a queue. Lanes open before it leads, so that a failover need not wait for them. */
     void addReplica(long id, FailoverQueue queue) {
         if (replicas.put(id, queue) == null) {
             connectAll();

@@ -98,6 +98,31 @@ class ElasticFailoverTest extends FailoverScenario {
         assertThat(members.values()).allMatch(member -> member.failures().isEmpty());
     }
 
+    /** Each loop connects again after a pause of its own, so some have no lane to the new leader yet. */
+    @Test
+    void membersKeepTheirKeysThroughAFailoverToANodeThatHasJustStarted() throws IOException {
+        cluster.declareQuorum(Q, ELASTIC);
+        cluster.declare(STABLE, "busier", false, Map.of());
+        join("first", STABLE, Map.of("x-weight", 5));
+        join("light", STABLE, Map.of());
+        join("heavy", STABLE, Map.of("x-weight", 3));
+        leave("first");
+        Map<String, String> before = owners();
+
+        cluster.crash(THIRD);
+        for (int i = 0; i < 10; i++) {
+            int away = i % 2 == 0 ? THIRD : LEADER;
+            cluster.run(3_000);
+            cluster.start(away);
+            cluster.await(
+                    "three replicas",
+                    () -> cluster.queue(STABLE, Q).replicas().inSync().size() == 3);
+            cluster.crash(away == THIRD ? LEADER : THIRD);
+            cluster.await("the failover", () -> cluster.isLedBy(Q, away));
+            assertThat(owners()).isEqualTo(before);
+        }
+    }
+
     @Test
     void onlyTheKeysOfAMemberOnTheLostNodeMove() {
         cluster.declareQuorum(Q, ELASTIC);
