@@ -22,8 +22,10 @@ class ReplicaProgressTest {
     }
 
     private void put(long position) {
-        Message message = new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[40_000]);
-        replica.call(log -> log.put(new Stored(position, message, Long.MAX_VALUE, 0, null, true, false, null, Stored.NO_BUCKET)));
+        Message message =
+                new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[40_000]);
+        replica.call(log ->
+                log.put(new Stored(position, message, Long.MAX_VALUE, 0, null, true, false, null, Stored.NO_BUCKET)));
         replica.settle();
     }
 
@@ -69,7 +71,8 @@ class ReplicaProgressTest {
         }
         List<Boolean> safe = saveProgress(2);
         assertThat(safe).isEmpty();
-        assertThat(progressOf(new SteppedReplica(replica.catalog.flushed(), replica.disk.kill()))).isEqualTo(new Progress(7, 1));
+        assertThat(progressOf(new SteppedReplica(replica.catalog.flushed(), replica.disk.kill())))
+                .isEqualTo(new Progress(7, 1));
 
         replica.disk.room(Long.MAX_VALUE / 2);
         replica.settle();

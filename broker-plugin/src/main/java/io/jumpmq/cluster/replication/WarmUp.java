@@ -35,13 +35,21 @@ public final class WarmUp {
 
     private static void linkClasses() {
         try {
-            File source = new File(
-                    WarmUp.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+            File source = new File(WarmUp.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
             try (ZipFile jar = new ZipFile(source)) {
-                for (String file : jar.stream().map(ZipEntry::getName).filter(CLASSES.asMatchPredicate()).toList()) {
+                for (String file : jar.stream()
+                        .map(ZipEntry::getName)
+                        .filter(CLASSES.asMatchPredicate())
+                        .toList()) {
                     String name = file.substring(0, file.lastIndexOf('.')).replace('/', '.');
-                    // Reflection links a class. Initializing it here could deadlock with a thread that does the same in another order.
-                    var unused = Class.forName(name, false, WarmUp.class.getClassLoader()).getDeclaredConstructors();
+                    // Reflection links a class. Initializing it here could deadlock with a thread that does the same in
+                    // another order.
+                    var unused = Class.forName(name, false, WarmUp.class.getClassLoader())
+                            .getDeclaredConstructors();
                 }
             }
         } catch (IOException | URISyntaxException | ClassNotFoundException | IllegalArgumentException e) {
