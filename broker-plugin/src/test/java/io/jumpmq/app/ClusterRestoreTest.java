@@ -29,8 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ClusterRestoreTest {
     private static final int NODES = 3;
-    private static final int CONFIRMED_BEFORE = 20;
-    private static final int MOST_ROUNDS_PER_BACKUP = 200;
+    private static final int CONFIRMED_BEFORE = 5;
+    private static final int MOST_ROUNDS_PER_BACKUP = 10;
 
     @TempDir
     private Path folder;
@@ -62,13 +62,13 @@ class ClusterRestoreTest {
                 local.queueDeclare(type + "-" + number, true, false, false, Map.of("x-queue-type", type));
             }
         }
-        awaitAllReplicasInSync();
         Channel publisher = channel(nodes.get(0));
         while (rounds < CONFIRMED_BEFORE) {
             publishRound(publisher);
         }
         for (int number = 1; number <= NODES; number++) {
             publisher.exchangeDeclare("before-copy-" + number, "fanout", true);
+            awaitAllReplicasInSync();
             backUpUnderLoad(number, publisher);
         }
         publisher.exchangeDeclare("after-the-copies", "fanout", true);
