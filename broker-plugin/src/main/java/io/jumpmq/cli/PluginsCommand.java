@@ -31,6 +31,7 @@ final class PluginsCommand {
             "rabbitmq_amqp1_0",
             "rabbitmq_auth_backend_oauth2",
             "rabbitmq_consistent_hash_exchange",
+            "rabbitmq_delayed_message_exchange",
             "rabbitmq_management",
             "rabbitmq_management_agent",
             "rabbitmq_prometheus",

@@ -17,6 +17,7 @@ public enum DropReason {
     DEAD_LETTER_UNROUTABLE(true, "the dead-letter exchange is missing, has no matching binding, or forms a cycle"),
     DEAD_LETTER_REFUSED(true, "the dead-letter queue was full"),
     DEAD_LETTER_UNREACHABLE(true, "the dead-letter queue's node was unreachable"),
+    DELAYED_UNROUTABLE(true, "no binding matched when a delayed message was due"),
     CONSUMER_GONE(true, "a consumer with automatic acknowledgement left before the delivery was written"),
     REPLY_UNDELIVERABLE(true, "the requester of a direct reply was gone, unreachable or not reading"),
     TRACE_OVERLOAD(true, "the node of a queue for trace copies was overloaded"),

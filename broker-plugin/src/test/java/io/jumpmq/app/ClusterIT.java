@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.jumpmq.ring.hash.HashAlgorithm;
@@ -285,6 +286,7 @@ class ClusterIT {
         bind(NODES.get(1), NODES.get(2));
         String[] before = agreed(NODES);
         NodeProcess left = NODES.get(2);
+        publishDelayed(NODES.get(0));
         NODES.get(0).kill();
         NODES.get(1).kill();
         NodeProcess.await(
@@ -318,5 +320,39 @@ class ClusterIT {
         assertThat(agreed(NODES)).as("after all were killed").isEqualTo(before);
         bind(NODES.get(2), NODES.get(0));
         agreed(NODES);
+        assertDelayedSurvived(left);
+    }
+
+    /** One message that is due while the nodes are down, and one that stays pending. */
+    private static void publishDelayed(NodeProcess node) throws Exception {
+        try (Connection connection = node.connect()) {
+            Channel channel = connection.createChannel();
+            channel.exchangeDeclare("later", "x-delayed-message", true, false, Map.of("x-delayed-type", "fanout"));
+            channel.queueDeclare("due", true, false, false, Map.of("x-queue-type", "quorum"));
+            channel.queueBind("due", "later", "");
+            channel.confirmSelect();
+            for (int delay : List.of(3_600_000, 2_000)) {
+                channel.basicPublish(
+                        "later",
+                        "",
+                        new AMQP.BasicProperties.Builder()
+                                .headers(Map.of("x-delay", delay))
+                                .build(),
+                        new byte[0]);
+            }
+            channel.waitForConfirmsOrDie();
+        }
+    }
+
+    private static void assertDelayedSurvived(NodeProcess node) throws Exception {
+        NodeProcess.await(
+                "one message is pending, and the other has arrived",
+                () -> node.get("exchanges/%2F/later").path("messages_delayed").asInt() == 1
+                        && node.get("queues/%2F/due").path("messages").asInt() > 0);
+        try (Connection connection = node.connect()) {
+            Channel channel = connection.createChannel();
+            channel.exchangeDelete("later");
+            channel.queueDelete("due");
+        }
     }
 }

@@ -355,6 +355,7 @@ class ExchangePluginTest {
                 .extracting(JsonNode::asText)
                 .containsExactly(
                         "rabbitmq_consistent_hash_exchange",
+                        "rabbitmq_delayed_message_exchange",
                         "rabbitmq_management",
                         "rabbitmq_prometheus",
                         "modulus-hash");
@@ -368,6 +369,7 @@ class ExchangePluginTest {
                          | Status: * = running on NODE
                          |/
                         [E*] rabbitmq_consistent_hash_exchange development
+                        [E*] rabbitmq_delayed_message_exchange development
                         [E*] rabbitmq_management               development
                         [E*] rabbitmq_prometheus               development
                         [E*] modulus-hash                      1.0.0

@@ -27,6 +27,7 @@ class ReadmeIT {
     private static final List<String> PAGES = List.of(
             "README.md",
             "docs/consistent-hashing.md",
+            "docs/delayed-messages.md",
             "docs/ring-file.md",
             "docs/cli.md",
             "docs/operations.md",

@@ -87,9 +87,7 @@ class RabbitMqExportsTest {
         assertThat(queue.path("effective_policy_definition").path("max-length").asInt())
                 .isEqualTo(100_000);
         assertThat(admin.get("queues/shop/shop.b").json().path("type").asText()).isEqualTo("classic");
-        assertThat(names(admin.get("exchanges/shop").json()))
-                .contains("shop.hash")
-                .doesNotContain("shop.later");
+        assertThat(names(admin.get("exchanges/shop").json())).contains("shop.hash", "shop.later");
         assertThat(admin.get("exchanges/shop/shop.hash/bindings/source").json()).hasSize(2);
         assertThat(admin.get("exchanges/shop/shop.orders/bindings/source").json())
                 .hasSize(2);

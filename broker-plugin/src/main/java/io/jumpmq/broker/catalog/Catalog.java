@@ -40,6 +40,7 @@ public final class Catalog {
     private final Map<ConnectionId, Set<QueueRecord>> exclusiveQueues = new HashMap<>();
     private final ReplicaIndex replicas = new ReplicaIndex();
     private long nextQueueId = 1;
+    private volatile boolean isChanging;
 
     /** A catalog without virtual hosts. */
     public Catalog(Iterable<ExchangeType> types, CatalogObserver observer) {
@@ -324,6 +325,20 @@ public final class Catalog {
 
     /** Makes changes in order. The observer sees each queue only in the placement that it has after the last of them. */
     public void applyAll(List<Change> changes) {
+        isChanging = true;
+        try {
+            applyEach(changes);
+        } finally {
+            isChanging = false;
+        }
+    }
+
+    /** Whether a run of changes, such as a recovery, is only partly applied. Any thread. */
+    public boolean isChanging() {
+        return isChanging;
+    }
+
+    private void applyEach(List<Change> changes) {
         ChangeApplier applier = new ChangeApplier(this, types, observer, new FinalPlacements(changes));
         int index = 0;
         for (Change change : changes) {

@@ -26,7 +26,11 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     @Override
     public Boolean exchangeDeclared(Change.ExchangeDeclared declared) {
         VirtualHost vhost = vhost(declared.vhost(), declared);
-        ExchangeRecord exchange = new ExchangeRecord(declared, types.router(declared));
+        ExchangeRecord exchange = new ExchangeRecord(declared, types.router(declared), types.delays(declared.type()));
+        QueueRecord holding = vhost.queue(HoldingQueues.nameFor(declared.name()));
+        if (holding != null && holding.isHolding()) {
+            exchange.holdIn(holding);
+        }
         exchange.adopt(EffectivePolicy.of(vhost.policies(), declared));
         vhost.exchanges.put(declared.name(), exchange);
         return true;
@@ -49,6 +53,11 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         queue.attach(observer.queueDeclared(queue));
         vhost.queues.put(declared.name(), queue);
         catalog.declared(queue);
+        String delayed = queue.delayedExchange();
+        ExchangeRecord exchange = delayed == null ? null : vhost.exchange(delayed);
+        if (exchange != null) {
+            exchange.holdIn(queue);
+        }
         return true;
     }
 

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
  */
 final class Decisions implements Command.Visitor<List<Change>> {
     private final Catalog catalog;
+    private final HoldingQueues holding;
     private final Topology topology;
     private final QueueLocator locator;
     private final QueueMoves moves;
@@ -24,7 +25,8 @@ final class Decisions implements Command.Visitor<List<Change>> {
 
     Decisions(Catalog catalog, ExchangeTypes types) {
         this.catalog = catalog;
-        this.topology = new Topology(types);
+        this.holding = new HoldingQueues(catalog);
+        this.topology = new Topology(types, holding);
         this.locator = new QueueLocator(catalog);
         this.moves = new QueueMoves(catalog);
         this.lifecycle = new NodeLifecycle(catalog);
@@ -221,12 +223,14 @@ final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> admitMember(Command.AdmitMember command) {
         ElasticUpgrade.requireAdmissible(command, catalog);
+        holding.requireAdmissible(command);
         return lifecycle.admit(command);
     }
 
     @Override
     public List<Change> forgetMember(Command.ForgetMember command) {
-        return lifecycle.forget(command.node());
+        List<Change> changes = lifecycle.forget(command.node());
+        return followedBy(changes, holding.replace(changes, command.node()));
     }
 
     @Override

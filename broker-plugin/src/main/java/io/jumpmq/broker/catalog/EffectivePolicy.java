@@ -18,6 +18,9 @@ public record EffectivePolicy(
             Comparator.comparingInt(Policy::priority).reversed().thenComparing(Policy::name);
 
     static EffectivePolicy of(Iterable<Policy> policies, Change.QueueDeclared queue) {
+        if (HoldingQueues.exchangeOf(queue.name(), queue.arguments()) != null) {
+            return NONE;
+        }
         boolean quorum = QueueArguments.isQuorum(queue.arguments());
         return of(policies, quorum ? Policy.Target.QUORUM_QUEUES : Policy.Target.CLASSIC_QUEUES, queue.name());
     }

@@ -22,10 +22,13 @@ import org.jspecify.annotations.Nullable;
 public final class ExchangeRecord implements Destination {
     private final Change.ExchangeDeclared declared;
     private final Router router;
+    private final boolean isDelayed;
+    private final String routingType;
     private final byte[] nameBytes;
     private final ExchangeCounters counters = new ExchangeCounters();
     private volatile EffectivePolicy policy = EffectivePolicy.NONE;
     private volatile @Nullable String alternate;
+    private volatile @Nullable QueueRecord holdingQueue;
 
     /** All bindings from here. For the catalog's loop. */
     final Set<BindingRecord> bindings = new LinkedHashSet<>();
@@ -36,7 +39,9 @@ public final class ExchangeRecord implements Destination {
     /** The bindings that lead here. For the catalog's loop. */
     final Set<SourcedBinding> incoming = new LinkedHashSet<>();
 
-    ExchangeRecord(Change.ExchangeDeclared declared, Router router) {
+    ExchangeRecord(Change.ExchangeDeclared declared, Router router, boolean isDelayed) {
+        this.isDelayed = isDelayed;
+        this.routingType = isDelayed ? DelayedExchange.routingType(declared) : declared.type();
         this.declared = declared;
         this.router = router;
         this.nameBytes = declared.name().getBytes(UTF_8);
@@ -81,6 +86,11 @@ public final class ExchangeRecord implements Destination {
         return declared.type();
     }
 
+    /** The type by which it routes: its own, or a delayed exchange's {@code x-delayed-type}. */
+    public String routingType() {
+        return routingType;
+    }
+
     public boolean durable() {
         return declared.durable();
     }
@@ -114,7 +124,26 @@ public final class ExchangeRecord implements Destination {
 
     /** Whether permissions may ask for certain routing keys. */
     public boolean isTopic() {
-        return type().equals("topic");
+        return routingType.equals("topic");
+    }
+
+    /** Whether it holds messages that have an {@code x-delay}. */
+    public boolean isDelayed() {
+        return isDelayed;
+    }
+
+    /** Where its pending messages are; null if it has no such queue. */
+    public @Nullable QueueRecord holdingQueue() {
+        return holdingQueue;
+    }
+
+    void holdIn(QueueRecord queue) {
+        holdingQueue = queue;
+    }
+
+    /** Whether it routes by a ring. */
+    public boolean hasRing() {
+        return router instanceof ConsistentHashRouter;
     }
 
     public Router router() {
@@ -135,14 +164,14 @@ public final class ExchangeRecord implements Destination {
         if (waitsForType()) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    this + " has type '" + type() + "', whose plugin is not installed:"
+                    this + " has type '" + routingType + "', whose plugin is not installed:"
                             + " install the plugin or delete the exchange");
         }
     }
 
     /** Whether a destination has one binding at the most, so that a new one takes the place of the one there is. */
     boolean hasOneBindingPerDestination() {
-        return router instanceof ConsistentHashRouter;
+        return hasRing();
     }
 
     @Override

@@ -18,6 +18,8 @@ final class ExchangeTypes {
 
     ExchangeTypes(Iterable<ExchangeType> types) {
         types.forEach(type -> this.types.put(type.name(), type));
+        this.types.putIfAbsent(
+                DelayedExchange.NAME, new DelayedExchange(this::require)); // An older plugin may provide it.
     }
 
     /** All of them, by name. */
@@ -28,7 +30,15 @@ final class ExchangeTypes {
     /** The router of an exchange that there is: one that waits when its type is missing. */
     Router router(Change.ExchangeDeclared declared) {
         ExchangeType type = types.get(declared.type());
-        return type == null ? new WaitingRouter() : type.create(Topology.wanted(declared));
+        String routing = DelayedExchange.routingType(declared);
+        boolean lacksRouting =
+                type instanceof DelayedExchange && (!types.containsKey(routing) || routing.equals(declared.type()));
+        return type == null || lacksRouting ? new WaitingRouter() : type.create(Topology.wanted(declared));
+    }
+
+    /** Whether exchanges of this type have holding queues. */
+    boolean delays(String type) {
+        return types.get(type) instanceof DelayedExchange;
     }
 
     /**
@@ -37,7 +47,9 @@ final class ExchangeTypes {
      * @throws AmqpException PRECONDITION_FAILED until the last member is upgraded
      */
     static void requireKnown(ExchangeType type, ClusterRecord cluster) {
-        boolean isRecent = type instanceof ModulusHashExchange || type instanceof RandomExchange;
+        boolean isRecent = type instanceof ModulusHashExchange
+                || type instanceof RandomExchange
+                || type instanceof DelayedExchange;
         if (isRecent && !cluster.allKnow(ClusterRecord.REPLICATION)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,

@@ -124,10 +124,7 @@ final class NodeLifecycle {
 
     /** If these changes begin replication, each quorum queue that stays becomes a group of one, which the controller then grows. */
     private List<Change> withFirstReplicas(List<Change> changes, Predicate<QueueRecord> stays) {
-        if (catalog.cluster().replicates()
-                || changes.stream()
-                        .noneMatch(change -> change instanceof Change.CatalogVersionRaised raised
-                                && raised.version() >= ClusterRecord.REPLICATION)) {
+        if (catalog.cluster().replicates() || !beginReplication(changes)) {
             return changes;
         }
         List<Change> all = new ArrayList<>(changes);
@@ -141,6 +138,12 @@ final class NodeLifecycle {
             }
         }
         return all;
+    }
+
+    static boolean beginReplication(List<Change> changes) {
+        return changes.stream()
+                .anyMatch(change -> change instanceof Change.CatalogVersionRaised raised
+                        && raised.version() >= ClusterRecord.REPLICATION);
     }
 
     private static boolean isOnlyOn(NodeId node, QueueRecord queue) {

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** A queue as the catalog knows it. */
 public final class QueueRecord implements Destination {
     private final Change.QueueDeclared declared;
+    private final @Nullable String delayedExchange;
     private volatile EffectivePolicy policy;
     private volatile Map<String, Integer> memberWeights = Map.of();
     private volatile QueueSettings settings;
@@ -34,6 +35,7 @@ public final class QueueRecord implements Destination {
 
     QueueRecord(Change.QueueDeclared declared, EffectivePolicy policy) {
         this.declared = declared;
+        this.delayedExchange = HoldingQueues.exchangeOf(declared.name(), declared.arguments());
         this.policy = policy;
         this.settings = QueueArguments.settings(declared, policy, memberWeights);
     }
@@ -61,6 +63,16 @@ public final class QueueRecord implements Destination {
     /** Whether it spreads keys over its consumers. */
     public boolean isElastic() {
         return declared.elastic();
+    }
+
+    /** Whether it holds the pending messages of a delayed exchange. Clients can neither use nor list such a queue. */
+    public boolean isHolding() {
+        return delayedExchange != null;
+    }
+
+    /** The name of that exchange; null for an ordinary queue. */
+    public @Nullable String delayedExchange() {
+        return delayedExchange;
     }
 
     /** The weights that operators have set for its named members, in the order of their ids. */
@@ -199,12 +211,23 @@ public final class QueueRecord implements Destination {
     /**
      * Lets the queue's owner pass, and everybody if it has none.
      *
-     * @throws AmqpException RESOURCE_LOCKED for others
+     * @throws AmqpException RESOURCE_LOCKED for others; ACCESS_REFUSED for a holding queue
      */
     public QueueRecord requireAccess(ConnectionId connection) {
+        requireOrdinary();
         ConnectionId owner = owner();
         if (owner != null && !owner.equals(connection)) {
             throw locked();
+        }
+        return this;
+    }
+
+    QueueRecord requireOrdinary() {
+        if (isHolding()) {
+            throw new AmqpException(
+                    ReplyCode.ACCESS_REFUSED,
+                    this + " holds the pending messages of exchange '" + delayedExchange
+                            + "', and cannot be used directly");
         }
         return this;
     }

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.exchange.BindingRecord;
+import io.jumpmq.plugin.Destination;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,12 +13,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** What goes when something goes: bindings with their ends, auto-delete exchanges with their last binding. */
+/** What goes when something goes: bindings with their ends, auto-delete exchanges with their last binding, holding queues with their exchanges. */
 final class Removal {
     private final List<Change> changes = new ArrayList<>();
     private final Set<SourcedBinding> removed = new HashSet<>();
     private final Map<ExchangeRecord, Integer> removedFrom = new HashMap<>();
-    private final Set<ExchangeRecord> deleted = new HashSet<>();
+    private final Set<Destination> deleted = new HashSet<>();
 
     /** To be deleted next: an exchange may take the next one with it, over any number of steps. */
     private final Deque<ExchangeRecord> unused = new ArrayDeque<>();
@@ -38,9 +39,15 @@ final class Removal {
     }
 
     Removal queue(QueueRecord queue) {
-        removeAll(queue.incoming);
-        changes.add(new Change.QueueDeleted(queue.vhost(), queue.name()));
+        delete(queue);
         return deleteUnused();
+    }
+
+    private void delete(QueueRecord queue) {
+        if (!queue.isDeleted() && deleted.add(queue)) {
+            removeAll(queue.incoming);
+            changes.add(new Change.QueueDeleted(queue.vhost(), queue.name()));
+        }
     }
 
     Removal exchange(ExchangeRecord exchange) {
@@ -61,6 +68,10 @@ final class Removal {
                 }
                 removeAll(exchange.incoming);
                 changes.add(new Change.ExchangeDeleted(exchange.vhost(), exchange.name()));
+                QueueRecord holding = exchange.holdingQueue();
+                if (holding != null) {
+                    delete(holding);
+                }
             }
         }
         return this;

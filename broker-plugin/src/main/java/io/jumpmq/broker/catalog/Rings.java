@@ -60,7 +60,7 @@ public final class Rings {
         Set<ExchangeName> noted = new HashSet<>();
         for (Change change : changes) {
             if (change instanceof Change.ExchangeDeclared exchange
-                    && exchange.type().equals(ConsistentHashExchange.NAME)) {
+                    && DelayedExchange.routingType(exchange).equals(ConsistentHashExchange.NAME)) {
                 declared.add(new ExchangeName(exchange.vhost(), exchange.name()));
             }
             ExchangeName ring = change instanceof Change.OfRing of ? new ExchangeName(of.vhost(), of.exchange()) : null;

@@ -15,6 +15,7 @@ import io.jumpmq.value.LimitException;
 import io.jumpmq.value.LongString;
 import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -23,8 +24,10 @@ final class Topology {
     private static final String RESERVED = "amq.";
 
     private final ExchangeTypes types;
+    private final HoldingQueues holding;
 
-    Topology(ExchangeTypes types) {
+    Topology(ExchangeTypes types, HoldingQueues holding) {
+        this.holding = holding;
         this.types = types;
     }
 
@@ -37,7 +40,8 @@ final class Topology {
             Inequivalence.require(declare.autoDelete(), existing.autoDelete(), "auto_delete", existing);
             Inequivalence.require(declare.internal(), existing.internal(), "internal", existing);
             Inequivalence.require(declare.arguments(), existing.arguments(), List.of("alternate-exchange"), existing);
-            return List.of();
+            boolean mayLackQueue = existing.isDelayed() && cluster.allKnow(ClusterRecord.REPLICATION);
+            return mayLackQueue ? holding.declare(vhost, declare) : List.of();
         }
         ExchangeTypes.requireKnown(type, cluster);
         requireShort("exchange name", declare.name());
@@ -57,7 +61,13 @@ final class Topology {
                 declare.arguments(),
                 declare.connection().node());
         accept(() -> type.create(wanted(declared)));
-        return List.of(declared);
+        if (!types.delays(declare.type())) {
+            return List.of(declared);
+        }
+        List<Change> changes =
+                new ArrayList<>(holding.declare(vhost, declare)); // First, since publishers see each change.
+        changes.add(declared);
+        return changes;
     }
 
     /** What an exchange's router is made from. */
@@ -121,6 +131,10 @@ final class Topology {
         if (declare.name().isEmpty()) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "a queue needs a name");
         }
+        if (knowsElastic && HoldingQueues.exchangeOf(declare.name(), declare.arguments()) != null) {
+            throw new AmqpException(
+                    ReplyCode.ACCESS_REFUSED, "queue name '" + declare.name() + "' contains reserved prefix 'amq.*'");
+        }
         requireRoom(vhost, declare.name());
         Change.QueueDeclared declared = new Change.QueueDeclared(
                 vhost.name(),
@@ -138,7 +152,7 @@ final class Topology {
 
     private static void requireRoom(VirtualHost vhost, String name) {
         int max = vhost.limits().maxQueues().orElse(Integer.MAX_VALUE);
-        if (vhost.queues.size() >= max) {
+        if (vhost.queues.size() >= max && vhost.ordinaryQueues().count() >= max) {
             throw new LimitException(
                     ReplyCode.PRECONDITION_FAILED,
                     "cannot declare queue '" + name + "': queue limit in vhost '" + vhost.name() + "' (" + max
@@ -212,7 +226,7 @@ final class Topology {
      */
     static Destination destination(VirtualHost vhost, DestinationKind kind, String name) {
         if (kind == DestinationKind.QUEUE) {
-            return vhost.requireQueue(name);
+            return vhost.requireQueue(name).requireOrdinary();
         }
         requireNotDefault(name);
         return vhost.requireExchange(name);

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.exchange.RouteBuffer;
+import io.jumpmq.broker.message.Delay;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.plugin.DestinationNames;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One virtual host: names, and the way of messages through its exchanges. The catalog's loop changes it; any thread reads. */
@@ -192,6 +194,11 @@ public final class VirtualHost {
         return queues.values();
     }
 
+    /** The queues that clients have declared: all but the holding queues of delayed exchanges. */
+    public Stream<QueueRecord> ordinaryQueues() {
+        return queues.values().stream().filter(queue -> !queue.isHolding());
+    }
+
     public Collection<ExchangeRecord> exchanges() {
         return exchanges.values();
     }
@@ -246,11 +253,15 @@ public final class VirtualHost {
 
     /**
      * Finds the queues of a message: through bindings between exchanges, each visited once; through alternate exchanges; by
-     * its own routing key and those of its CC and BCC headers.
+     * its own routing key and those of its CC and BCC headers. A delayed exchange sends a message with a delay to its holding queue.
      *
      * @throws AmqpException when a CC or BCC header is not an array of strings, or a plugin's type of exchange fails
      */
     public void route(ExchangeRecord exchange, Message message, Routing routing) {
+        route(exchange, message, routing, false);
+    }
+
+    private void route(ExchangeRecord exchange, Message message, Routing routing, boolean isDue) {
         routing.found.clear();
         routing.queues.clear();
         routing.mayRepeat = true;
@@ -260,6 +271,9 @@ public final class VirtualHost {
         // The buffer is the list of what is still to visit, too: what is found lands behind what finds it.
         for (int i = 0; i < found.size(); i++) {
             if (found.get(i) instanceof ExchangeRecord visited) {
+                if (visited.isDelayed() && !isDue && holds(visited, message, routing)) {
+                    continue;
+                }
                 int before = found.offers();
                 direct(visited, message, message.routingKey(), routing);
                 for (byte[] key : more) {
@@ -279,10 +293,33 @@ public final class VirtualHost {
         }
     }
 
+    private static boolean holds(ExchangeRecord delayed, Message message, Routing routing) {
+        routing.mayRepeat = false;
+        if (Delay.millis(message) == 0) {
+            return false;
+        }
+        QueueRecord holding = delayed.holdingQueue();
+        if (holding == null) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED, delayed + " has no holding queue: declare the exchange again");
+        }
+        routing.found.add(holding);
+        return true;
+    }
+
+    /** As {@link #routeOrDrop}, for a delayed message that is due: no exchange holds it again. */
+    public void routeDue(ExchangeRecord exchange, Message message, Routing routing) {
+        routeOrDrop(exchange, message, routing, true);
+    }
+
     /** As {@link #route}, for what nobody answers for: where a plugin fails, it goes nowhere. */
     public void routeOrDrop(ExchangeRecord exchange, Message message, Routing routing) {
+        routeOrDrop(exchange, message, routing, false);
+    }
+
+    private void routeOrDrop(ExchangeRecord exchange, Message message, Routing routing, boolean isDue) {
         try {
-            route(exchange, message, routing);
+            route(exchange, message, routing, isDue);
         } catch (AmqpException e) {
             routing.queues.clear();
         }
@@ -291,7 +328,7 @@ public final class VirtualHost {
     private void direct(ExchangeRecord exchange, Message message, byte[] key, Routing routing) {
         if (exchange.name().equals(DEFAULT_EXCHANGE)) {
             QueueRecord queue = queues.get(new String(key, StandardCharsets.UTF_8));
-            if (queue != null) {
+            if (queue != null && !queue.isHolding()) {
                 routing.found.add(queue);
             }
         } else {

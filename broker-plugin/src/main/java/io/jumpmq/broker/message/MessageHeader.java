@@ -86,6 +86,9 @@ public abstract class MessageHeader {
     /** All that it says. */
     public abstract MessageProperties properties();
 
+    /** The same with one header set, whose name begins with {@code x-}. */
+    public abstract MessageHeader with(String name, long value);
+
     /**
      * That of its dead letter, which does not expire; all else is as it came.
      *

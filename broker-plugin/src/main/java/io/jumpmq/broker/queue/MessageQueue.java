@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The rules are those of RabbitMQ 3.10's classic queues, and its priorities in a quorum queue those of RabbitMQ 4.2. On purpose
  * otherwise: an expired message is never delivered; a single active consumer's successor starts without a further event; and a quorum
- * queue, too, puts a requeued message back in its place. An elastic queue differs in its {@link Backlog}, {@link Feed} and {@link Dispatcher}.
+ * queue, too, puts a requeued message back in its place. Elastic and holding queues differ in their {@link Backlog}, {@link Feed} and {@link Dispatcher}.
  *
  * <p>Times are milliseconds since the epoch.
  */
@@ -49,7 +49,13 @@ public final class MessageQueue {
         this.storage = new QueueStorage(settings, log, output);
         this.deadLetters = new DeadLettering(output, storage, counters);
         ElasticSettings elastic = settings.elastic();
-        if (elastic == null) {
+        DelayOutput delays = output.delays();
+        if (delays != null) {
+            DelayBacklog backlog = new DelayBacklog(storage, delays);
+            this.consumers = new Consumers(false, new RoundRobinDispatcher());
+            this.feed = new DelayFeed(settings, backlog, delays, output);
+            this.ready = backlog;
+        } else if (elastic == null) {
             PriorityBacklog backlog = new PriorityBacklog(settings, storage);
             boolean single = settings.singleActiveConsumer();
             this.consumers = new Consumers(

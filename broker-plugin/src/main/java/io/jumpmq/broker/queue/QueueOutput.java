@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.elastic.ElasticEvent;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a queue asks of its broker. Called on the queue's loop, in the middle of the queue's work: take note and return;
@@ -48,6 +49,11 @@ public interface QueueOutput {
     /** Whether another dead letter may be sent. If not, an answer to one or a {@link MessageQueue#tick} follows when credit is back. */
     default boolean hasDeadLetterCredit() {
         return true;
+    }
+
+    /** Null unless the queue holds the messages of a delayed exchange. Asked once, when the queue is created. */
+    default @Nullable DelayOutput delays() {
+        return null;
     }
 
     /** An elastic queue has something for the operator's log. */

@@ -19,6 +19,7 @@ public final class QueueStatistics {
     private final DeadLettering deadLetters;
     private final QueueStorage storage;
     private final QueueCounters counters;
+    private final int pagedOutBytes;
 
     QueueStatistics(
             Backlog ready,
@@ -28,6 +29,7 @@ public final class QueueStatistics {
             QueueStorage storage,
             QueueCounters counters) {
         this.ready = ready;
+        this.pagedOutBytes = INDEX_BYTES + (ready instanceof DelayBacklog ? DueHeap.ENTRY_BYTES : 0);
         this.unacked = unacked;
         this.consumers = consumers;
         this.deadLetters = deadLetters;
@@ -90,7 +92,7 @@ public final class QueueStatistics {
         return (long) heldMessages() * Message.OVERHEAD_BYTES
                 + heldBytes()
                 + storage.headerBytes()
-                + (long) storage.pagedOut.count * INDEX_BYTES
+                + (long) storage.pagedOut.count * pagedOutBytes
                 + deadLetters.indexBytes()
                 + storage.reservedBytes();
     }

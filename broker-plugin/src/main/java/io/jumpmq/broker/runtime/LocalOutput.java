@@ -1,38 +1,41 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.elastic.ElasticEvent;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.DeadLetter;
 import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.DelayOutput;
 import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueueOutput;
+import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.UnusedReason;
 import io.jumpmq.broker.runtime.DeathCounters.Strategy;
 import io.jumpmq.metrics.DropReason;
+import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Connects a queue's core to its node: dead letters, memory, counters and deletion. On the queue's loop. */
 final class LocalOutput implements QueueOutput {
-    private static final long PAUSE_MILLIS = 500;
 
     private final QueueContext context;
     private final QueueRecord queue;
     private final Loop loop;
-    private final QueueMailbox mailbox;
+
     private final QueueMemory memory;
-    private final DeadLetterPublisher deadLetters;
-    private final Runnable onCredit;
+    private final Forwarder forwarder;
+    private final @Nullable DelayOutput delays;
     private final MessageQueue core;
     private final QueueDeletion deletion;
-
-    // Dead letters in flight, and the pauses that keep more from being sent.
-    private int unanswered;
-    private int pauses;
 
     /**
      * Creates the core, too. Its {@code x-expires} counts from the update with which it starts.
@@ -50,10 +53,10 @@ final class LocalOutput implements QueueOutput {
         this.context = context;
         this.queue = queue;
         this.loop = loop;
-        this.mailbox = mailbox;
+
         this.memory = memory;
-        this.onCredit = onCredit;
-        this.deadLetters = new DeadLetterPublisher(context, queue, loop, this::answered, onCredit);
+        this.forwarder = new Forwarder(context, loop, mailbox, onCredit);
+        this.delays = queue.isHolding() ? new DelayedPublisher(context, queue, loop, mailbox, forwarder) : null;
         this.core = new MessageQueue(queue.name(), queue.settings(), this, log, 0);
         this.deletion = new QueueDeletion(context, queue, loop, mailbox, core);
     }
@@ -70,45 +73,69 @@ final class LocalOutput implements QueueOutput {
     public void deadLetter(QueueEntry entry, DeathReason reason) {
         String exchange = String.valueOf(core.settings().deadLetterExchange());
         DeadLetter letter = DeadLetter.of(entry, reason, queue.name(), core.settings(), loop.wallMillis());
-        unanswered++;
-        deadLetters.send(entry, letter, exchange);
-    }
-
-    /** Takes the outcome of a dead letter, in a call of its own: the core may be at work. */
-    private void answered(QueueEntry entry, @Nullable DropReason failure) {
-        mailbox.send(loop, () -> {
-            unanswered--;
-            boolean atLeastOnce = core.settings().deadLettersAtLeastOnce();
-            if (failure != null
-                    && (atLeastOnce || (failure == DropReason.DEAD_LETTER_UNREACHABLE && deletion.isOpen()))) {
-                core.deadLetterFailed(entry, loop.nowMillis());
-                return;
-            } else if (failure != null) {
-                context.counters().drops().count(failure, queue, 1);
+        forwarder.send(entry, letter.message(), new Forwarder.Job() {
+            @Override
+            public List<QueuePort> route() {
+                return targets(letter, exchange);
             }
-            deadLetters.forget(entry);
-            core.deadLettered(entry);
-            if (atLeastOnce) {
-                context.counters().deaths(loop).confirmed();
+
+            @Override
+            public void answered(PublishOutcome worst) {
+                deadLettered(entry, failure(worst));
             }
         });
     }
 
+    private List<QueuePort> targets(DeadLetter letter, String exchangeName) {
+        Catalog catalog = context.commands().catalog();
+        VirtualHost vhost = catalog.vhost(queue.vhost());
+        ExchangeRecord exchange = vhost == null ? null : vhost.exchange(exchangeName);
+        if (vhost == null || exchange == null) {
+            return List.of();
+        }
+        Publisher publisher = new Publisher(catalog, context.counters().drops(), vhost, loop);
+        return Arrays.stream(publisher.routeOrDrop(exchange, letter.message()))
+                .filter(target -> !letter.closesCycle(target.name()))
+                .toList();
+    }
+
+    private static @Nullable DropReason failure(PublishOutcome worst) {
+        return switch (worst) {
+            case ACCEPTED -> null;
+            case UNROUTABLE -> DropReason.DEAD_LETTER_UNROUTABLE;
+            case REFUSED -> DropReason.DEAD_LETTER_REFUSED;
+            case DELETED, UNREACHABLE, STALE, UNKNOWN -> DropReason.DEAD_LETTER_UNREACHABLE;
+        };
+    }
+
+    private void deadLettered(QueueEntry entry, @Nullable DropReason failure) {
+        boolean atLeastOnce = core.settings().deadLettersAtLeastOnce();
+        if (failure != null && (atLeastOnce || (failure == DropReason.DEAD_LETTER_UNREACHABLE && deletion.isOpen()))) {
+            core.deadLetterFailed(entry, loop.nowMillis());
+            return;
+        } else if (failure != null) {
+            context.counters().drops().count(failure, queue, 1);
+        }
+        forwarder.forget(entry);
+        core.deadLettered(entry);
+        if (atLeastOnce) {
+            context.counters().deaths(loop).confirmed();
+        }
+    }
+
     @Override
     public boolean hasDeadLetterCredit() {
-        return pauses == 0 && deadLetters.hasCredit();
+        return forwarder.hasCredit();
     }
 
     /** See {@link QueueLeader#pauseDeadLetters}. */
     boolean pauseDeadLetters() {
-        pauses++;
-        loop.schedule(
-                () -> {
-                    pauses--;
-                    onCredit.run();
-                },
-                PAUSE_MILLIS);
-        return unanswered == 0;
+        return forwarder.pause();
+    }
+
+    @Override
+    public @Nullable DelayOutput delays() {
+        return delays;
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.Publication;
@@ -104,8 +103,7 @@ public class Publisher {
             return true;
         }
         return IntStream.range(0, routing.visited().size())
-                .noneMatch(i -> routing.visited().get(i) instanceof ExchangeRecord passed
-                        && passed.type().equals(ConsistentHashExchange.NAME));
+                .noneMatch(i -> routing.visited().get(i) instanceof ExchangeRecord passed && passed.hasRing());
     }
 
     /** Counts a message that goes to so many queues, at least one. */

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.CatalogActor;
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.elastic.ElasticEvent;
 import io.jumpmq.broker.flow.MemoryBudget;
@@ -130,6 +131,14 @@ public final class QueueRegistry {
     /** Whether a queue runs on this node. */
     public boolean runs(QueueRecord queue) {
         return local.containsKey(queue.site().id());
+    }
+
+    /** How many messages a delayed exchange holds; null unless its holding queue runs on this node. */
+    public @Nullable Integer delayedMessages(ExchangeRecord exchange) {
+        QueueRecord holding = exchange.holdingQueue();
+        return holding == null || !runs(holding)
+                ? null
+                : holding.port().figures().ready();
     }
 
     /** The highest queue id that this node's catalog has seen. */

@@ -169,7 +169,7 @@ final class Listings {
     static final Listing EXCHANGES = new Listing(
             "Listing exchanges for vhost %s ...",
             (vhost, unused) -> inVhost("exchanges", vhost),
-            columns("name", "type", "durable", "auto_delete", "internal", "arguments", "policy"),
+            columns("name", "type", "durable", "auto_delete", "internal", "arguments", "policy", "messages_delayed"),
             List.of("name", "type"),
             true);
 

@@ -207,7 +207,8 @@ final class ReplicaVerbs {
     }
 
     private static JsonNode queues(QueuesCommand command) {
-        return command.client().get(ManagementClient.path("queues") + "?columns=vhost,name,leader,members,move");
+        return command.client()
+                .get(ManagementClient.path("queues") + "?holding=true&columns=vhost,name,leader,members,move");
     }
 
     private static void awaitOne(QueuesCommand command, String queue, Predicate<JsonNode> isDone)

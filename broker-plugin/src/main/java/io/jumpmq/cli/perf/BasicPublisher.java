@@ -60,7 +60,7 @@ final class BasicPublisher extends Publisher implements Link.Receiver {
         MessageProperties properties = new MessageProperties(
                 null,
                 null,
-                null,
+                plan.headers(),
                 plan.persistent() ? PERSISTENT : null,
                 null,
                 null,

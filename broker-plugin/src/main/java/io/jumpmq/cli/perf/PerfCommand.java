@@ -134,6 +134,9 @@ public final class PerfCommand implements Callable<Integer> {
     @Option(names = "--queue-args", split = ",", paramLabel = "KEY=VALUE", description = "Arguments of the queues.")
     private Map<String, String> queueArguments = new LinkedHashMap<>();
 
+    @Option(names = "--header", paramLabel = "KEY=VALUE", description = "A header of each message. Not with --amqp10.")
+    private Map<String, String> headers = new LinkedHashMap<>();
+
     @Option(names = "--durable", description = "Declare the exchange and the queues as durable.")
     private boolean durable;
 
@@ -237,6 +240,7 @@ public final class PerfCommand implements Callable<Integer> {
     }
 
     private void check() {
+        require(headers.isEmpty() || !amqp10, "--header cannot be used with --amqp10");
         require(producers >= 0 && consumers >= 0 && producers + consumers > 0, "-x and -y must not both be 0");
         require(producers <= 1000 && consumers <= 10_000, "-x must be at most 1000, and -y at most 10000");
         require(
@@ -357,6 +361,12 @@ public final class PerfCommand implements Callable<Integer> {
         return type == null ? "" : type;
     }
 
+    private static FieldTable table(Map<String, String> texts) {
+        Map<String, Object> values = new LinkedHashMap<>();
+        texts.forEach((key, value) -> values.put(key, typed(value)));
+        return FieldTable.of(values);
+    }
+
     private Publisher.Plan plan(List<String> queues) {
         String key = routingKey != null ? routingKey : exchangeName().isEmpty() ? queues.get(0) : "perf";
         return new Publisher.Plan(
@@ -364,6 +374,7 @@ public final class PerfCommand implements Callable<Integer> {
                 randomKeys && distinctKeys > 0 ? "key-" : key,
                 randomKeys ? distinctKeys : 1,
                 size,
+                headers.isEmpty() ? null : table(headers),
                 flags.contains("persistent"),
                 flags.contains("mandatory"),
                 confirms,
@@ -378,12 +389,11 @@ public final class PerfCommand implements Callable<Integer> {
                             exchangeName(), type, false, durable, false, false, false, FieldTable.EMPTY),
                     Method.ExchangeDeclareOk.class);
         }
-        Map<String, Object> arguments = new LinkedHashMap<>();
-        queueArguments.forEach((key, value) -> arguments.put(key, typed(value)));
+
         for (String name : queues) {
             link.call(
                     new Method.QueueDeclare(
-                            name, false, durable, false, !durable && consumers > 0, false, FieldTable.of(arguments)),
+                            name, false, durable, false, !durable && consumers > 0, false, table(queueArguments)),
                     Method.QueueDeclareOk.class);
             if (!exchangeName().isEmpty()) {
                 String key = bindingKey != null

@@ -1,5 +1,6 @@
 package io.jumpmq.cli.perf;
 
+import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -7,6 +8,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends messages as fast as it may: the frames of one message lie ready, and only the time and the key are put in. What fits
@@ -19,6 +21,7 @@ abstract class Publisher implements Runnable {
             String routingKey,
             int distinctKeys,
             int size,
+            @Nullable FieldTable headers,
             boolean persistent,
             boolean mandatory,
             int confirms,

@@ -23,7 +23,7 @@ public final class ApiRoutes {
         new OverviewResources(node, gathering, statistics).addTo(routes);
         new HealthResources(node, channel).addTo(routes);
         new ConnectionResources(node, gathering, statistics).addTo(routes);
-        new ExchangeResources(gathering, statistics, channel, node.format()).addTo(routes);
+        new ExchangeResources(node, gathering, statistics, channel, node.format()).addTo(routes);
         QueueDocuments queues = new QueueDocuments(node, gathering, statistics, channel);
         new QueueResources(queues, channel).addTo(routes);
         new MemberResources(node, gathering).addTo(routes);

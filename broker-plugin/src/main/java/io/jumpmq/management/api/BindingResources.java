@@ -88,7 +88,7 @@ public final class BindingResources {
         return Call.await(node.broker().commands().look(catalog -> {
             List<Change.BindingAdded> all = new ArrayList<>();
             for (VirtualHost vhost : vhosts) {
-                for (QueueRecord queue : vhost.queues()) {
+                for (QueueRecord queue : vhost.ordinaryQueues().toList()) {
                     all.add(new Change.BindingAdded(
                             vhost.name(), "", DestinationKind.QUEUE, queue.name(), queue.name(), FieldTable.EMPTY));
                 }

@@ -17,6 +17,7 @@ final class ClusterTotals {
     private static final Set<String> COUNTED = Set.of(
             "message_stats",
             "messages",
+            "messages_delayed",
             "messages_ready",
             "messages_unacknowledged",
             "recv_oct",

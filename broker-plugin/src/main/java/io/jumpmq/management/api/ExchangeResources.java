@@ -7,6 +7,7 @@ import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
@@ -15,6 +16,7 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.SampleRanges;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.security.Permission.Operation;
@@ -33,12 +35,15 @@ final class ExchangeResources {
     /** What the exchange without a name is called in paths. */
     static final String DEFAULT = Authorization.DEFAULT_EXCHANGE;
 
+    private final Node node;
     private final ScatterGather gathering;
     private final Statistics statistics;
     private final OperatorChannel channel;
     private final MessageFormat format;
 
-    ExchangeResources(ScatterGather gathering, Statistics statistics, OperatorChannel channel, MessageFormat format) {
+    ExchangeResources(
+            Node node, ScatterGather gathering, Statistics statistics, OperatorChannel channel, MessageFormat format) {
+        this.node = node;
         this.gathering = gathering;
         this.statistics = statistics;
         this.channel = channel;
@@ -96,6 +101,11 @@ final class ExchangeResources {
                 exchange.policy().policy() == null
                         ? null
                         : exchange.policy().policy().name());
+        QueueRecord holding = exchange.holdingQueue();
+        if (holding != null) {
+            map.put("holding_queue", holding.name());
+            map.put("messages_delayed", node.broker().queues().delayedMessages(exchange));
+        }
         if (exchange.waitsForType()) {
             map.put("waits_for_type", true);
         }

@@ -198,7 +198,7 @@ final class OverviewResources {
         int queues = 0;
         for (VirtualHost vhost : call.visibleVhosts()) {
             exchanges += vhost.exchanges().size();
-            queues += vhost.queues().size();
+            queues += (int) vhost.ordinaryQueues().count();
         }
         Map<String, Object> totals = new LinkedHashMap<>();
         totals.put("exchanges", exchanges);

@@ -14,6 +14,7 @@ final class PluginDocuments {
     static List<Map<String, Object>> all(Node node) {
         List<Map<String, Object>> all = new ArrayList<>();
         all.add(builtIn(node, "rabbitmq_consistent_hash_exchange", List.of("x-consistent-hash")));
+        all.add(builtIn(node, "rabbitmq_delayed_message_exchange", List.of("x-delayed-message")));
         all.add(builtIn(node, "rabbitmq_management", List.of()));
         all.add(builtIn(node, "rabbitmq_prometheus", List.of()));
         for (Node.Plugin plugin : node.plugins()) {

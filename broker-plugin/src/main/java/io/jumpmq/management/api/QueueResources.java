@@ -85,7 +85,9 @@ final class QueueResources {
     private Answer list(Call call, List<VirtualHost> vhosts) {
         return Listing.together(
                 call,
-                vhosts.stream().flatMap(vhost -> vhost.queues().stream()).toList(),
+                vhosts.stream()
+                        .flatMap(vhost -> call.asks("holding") ? vhost.queues().stream() : vhost.ordinaryQueues())
+                        .toList(),
                 Comparator.comparing(QueueRecord::vhost).thenComparing(QueueRecord::name),
                 QueueRecord::name,
                 items -> documents.of(call, items));

@@ -8,7 +8,6 @@ import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingHistory;
 import io.jumpmq.broker.exchange.RingMember;
@@ -112,9 +111,8 @@ final class RingResources {
 
     private Answer list(Call call, List<VirtualHost> vhosts) {
         List<ExchangeRecord> all = new ArrayList<>();
-        vhosts.forEach(vhost -> vhost.exchanges().stream()
-                .filter(exchange -> exchange.type().equals(ConsistentHashExchange.NAME))
-                .forEach(all::add));
+        vhosts.forEach(vhost ->
+                vhost.exchanges().stream().filter(ExchangeRecord::hasRing).forEach(all::add));
         Comparator<ExchangeRecord> order =
                 Comparator.comparing(ExchangeRecord::vhost).thenComparing(ExchangeRecord::name);
         RingReachability reachability = new RingReachability(node);

@@ -106,7 +106,7 @@ final class DefinitionExport {
                     .filter(policy -> !policy.operator())
                     .forEach(policy -> policies.add(Documents.policy(vhost.name(), policy)));
             sorted(vhost.queues(), QueueRecord::name).stream()
-                    .filter(queue -> !queue.isExclusive())
+                    .filter(queue -> !queue.isExclusive() && !queue.isHolding())
                     .forEach(queue -> queues.add(queue(queue)));
             for (ExchangeRecord exchange : sorted(vhost.exchanges(), ExchangeRecord::name)) {
                 if (!exchange.name().isEmpty() && !exchange.name().startsWith("amq.")) {

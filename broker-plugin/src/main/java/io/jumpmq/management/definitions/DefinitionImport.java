@@ -48,13 +48,7 @@ final class DefinitionImport {
 
     /** Exchange types that RabbitMQ has, with plugins, and that are not here unless a plugin brings them. */
     private static final Set<String> TYPES_OF_PLUGINS = Set.of(
-            "x-delayed-message",
-            "x-event",
-            "x-federation-upstream",
-            "x-jms-topic",
-            "x-local-random",
-            "x-recent-history",
-            "x-super-stream");
+            "x-event", "x-federation-upstream", "x-jms-topic", "x-local-random", "x-recent-history", "x-super-stream");
 
     private final Node node;
     private final @Nullable String into;
@@ -313,9 +307,11 @@ final class DefinitionImport {
     private void addExchange(Element element, Fields fields) {
         String name = fields.requiredText("name");
         String type = fields.requiredText("type");
-        if (isOfMissingPlugin(element.vhost(), name, type)) {
+        String routingType =
+                type.equals("x-delayed-message") ? fields.object("arguments").text("x-delayed-type", type) : type;
+        if (isOfMissingPlugin(element.vhost(), name, routingType)) {
             skipped.add(List.of(element.vhost(), "exchange", name));
-            element.skip("unsupported exchange type " + type + ": no plugin provides it");
+            element.skip("unsupported exchange type " + routingType + ": no plugin provides it");
             return;
         }
         element.add(new Command.DeclareExchange(
@@ -338,7 +334,7 @@ final class DefinitionImport {
         VirtualHost in = catalog.vhost(vhost);
         ExchangeRecord there = in == null ? null : in.exchange(name);
         return TYPES_OF_PLUGINS.contains(type)
-                || (there != null && there.waitsForType() && there.type().equals(type));
+                || (there != null && there.waitsForType() && there.routingType().equals(type));
     }
 
     private void addBinding(Element element, Fields fields) {

@@ -25,6 +25,7 @@ final class Metrics {
     private final ObjectMetrics objects;
     private final RingMetrics rings;
     private final ElasticMetrics elastic;
+    private final DelayMetrics delays;
     private final StoreMetrics store;
     private final ClusterMetrics cluster;
     private final RouterMetrics routers;
@@ -40,6 +41,7 @@ final class Metrics {
         this.objects = new ObjectMetrics(node, statistics);
         this.rings = new RingMetrics(node);
         this.elastic = new ElasticMetrics(node);
+        this.delays = new DelayMetrics(node);
         this.store = new StoreMetrics(node.broker().store());
         this.cluster = new ClusterMetrics(node);
         this.routers = new RouterMetrics(node.broker());
@@ -92,6 +94,7 @@ final class Metrics {
         MetricFamilies own = new MetricFamilies(JUMPMQ);
         rings.addTo(own);
         elastic.addTo(own);
+        delays.addTo(own);
         node.addOwnTo(own);
         cluster.addTo(own);
         routers.addTo(own);

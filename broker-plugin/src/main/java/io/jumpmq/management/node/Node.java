@@ -83,7 +83,7 @@ public record Node(
 
     /** The queues of a virtual host that run here: each node tells of its own. */
     public List<QueueRecord> queues(VirtualHost vhost) {
-        return vhost.queues().stream().filter(broker.queues()::runs).toList();
+        return vhost.ordinaryQueues().filter(broker.queues()::runs).toList();
     }
 
     /** Free bytes on the data directory's disk; -1: unknown. */

@@ -68,6 +68,12 @@ public final class BasicFormat implements MessageFormat {
         }
 
         @Override
+        public MessageHeader with(String name, long value) {
+            return new BasicHeader(
+                    EncodedProperties.withHeaders(encoded(), headers().with(name, value)));
+        }
+
+        @Override
         public MessageHeader ofDeadLetter(Map<String, ? extends @Nullable Object> changes, long diedMillis) {
             byte[] unexpiring = EncodedProperties.withoutExpiration(encoded());
             return new BasicHeader(

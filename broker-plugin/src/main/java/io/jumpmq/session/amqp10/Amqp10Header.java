@@ -340,6 +340,14 @@ final class Amqp10Header extends MessageHeader {
                 : null;
     }
 
+    /** Sets an annotation: application properties belong to the bare message, which must not change. */
+    @Override
+    public MessageHeader with(String name, long value) {
+        MapSection annotations = new MapSection();
+        annotations.symbol(name).writeByte(TypeCode.LONG).writeLong(value);
+        return with(annotations, Set.of(name), encoded()[0]);
+    }
+
     @Override
     public MessageHeader ofDeadLetter(Map<String, ? extends @Nullable Object> changes, long diedMillis) {
         Set<String> replaced = new HashSet<>();

@@ -13,6 +13,8 @@ import { exchangeHref, href } from "./routes.js";
 import { vhostChoice } from "./vhosts.js";
 
 const HASHING = "x-consistent-hash";
+const DELAYED = "x-delayed-message";
+const hasRing = x => (x.type === DELAYED ? x.arguments["x-delayed-type"] : x.type) === HASHING;
 const TYPES = [HASHING, "direct", "fanout", "topic", "headers"];
 const shownName = name => (name === "" ? "(default exchange)" : name);
 
@@ -22,7 +24,7 @@ const COLUMNS = [
     {
         title: "Type",
         sort: "type",
-        cell: x => (x.type === HASHING ? h("a", { href: href("rings", x.vhost, x.name), class: "whole", title: "View ring" }, x.type) : x.type),
+        cell: x => (hasRing(x) ? h("a", { href: href("rings", x.vhost, x.name), class: "whole", title: "View ring" }, x.type) : x.type),
     },
     { title: "Features", minor: true, cell: features },
     figures("In", x => x.message_stats?.publish_in_details?.rate, rate, { sort: "message_stats.publish_in_details.rate" }),
@@ -75,7 +77,7 @@ function declareForm(view) {
     durable.input.checked = true;
     const autoDelete = checkbox("Auto-delete when the last binding is removed", {});
     const internal = checkbox("Internal: clients cannot publish to it", {});
-    const args = argumentsEditor("Arguments", { "alternate-exchange": "text" });
+    const args = argumentsEditor("Arguments", { "alternate-exchange": "text", "x-delayed-type": "text" });
     return form({
         button: "Declare",
         fields: [
@@ -134,13 +136,14 @@ export function exchangePage(view) {
     }
     view.live(async () => {
         const exchange = await view.get(["exchanges", vhost, name], span.query());
-        const weights = exchange.type === HASHING;
+        const weights = hasRing(exchange);
         patch(links, weights && h("a", { class: "button", href: href("rings", vhost, name) }, "View ring"));
         patch(
             what,
             facts([
                 ["Virtual host", vhost],
                 ["Type", exchange.type],
+                ...(exchange.holding_queue ? [["Delayed messages", count(exchange.messages_delayed)]] : []),
                 ["Features", features(exchange)],
                 ["Arguments", jsonText(exchange.arguments)],
             ]),

@@ -75,13 +75,40 @@ class ReplicationUpgradeTest {
     void whatOldNodesDoNotKnowIsRefusedUntilTheyAreUpgraded() {
         cluster.quorum("q", 1);
         upgrade(1, 2);
-        List<Command> commands =
-                List.of(new Command.AddReplica(V, "q", node(2)), exchange("x-random"), exchange("x-modulus-hash"));
+        List<Command> commands = List.of(
+                new Command.AddReplica(V, "q", node(2)),
+                exchange("x-random"),
+                exchange("x-modulus-hash"),
+                exchange("x-delayed-message"));
         for (Command command : commands) {
             assertThatThrownBy(() -> cluster.run(command)).hasMessageContaining("finish the upgrade first");
         }
         upgrade(3);
         commands.forEach(command -> assertThat(cluster.run(command)).isNotEmpty());
+    }
+
+    @Test
+    void anOldNodeCannotJoinAClusterWithADelayedExchange() {
+        ReplicatedCatalog founder = new ReplicatedCatalog(1);
+        founder.admit(1, REPLICATION);
+        founder.run(exchange("x-delayed-message"));
+        assertThatThrownBy(() -> founder.admit(2, REPLICATION - 1)).hasMessageContaining("delayed exchanges");
+    }
+
+    @Test
+    void aDelayedExchangeGetsANewHoldingQueueWhenItsOnlyReplicaIsForgotten() {
+        upgrade(1, 2, 3);
+        cluster.run(exchange("x-delayed-message"));
+        QueueRecord lost = cluster.queue("amq.delayed.x-delayed-message");
+        cluster.catalog.apply(new Change.ReplicasChanged(V, lost.name(), ReplicaSet.of(lost.site(), 3)));
+
+        cluster.run(new Command.ForgetMember(node(1)));
+
+        QueueRecord holding =
+                cluster.catalog.vhost(V).exchange("x-delayed-message").holdingQueue();
+        assertThat(holding).isSameAs(cluster.queue(lost.name())).isNotSameAs(lost);
+        assertThat(holding.replicas().nodes()).isEqualTo(nodes(2));
+        assertThat(holding.targetReplicas()).isEqualTo(3);
     }
 
     private Command exchange(String type) {
@@ -92,7 +119,7 @@ class ReplicationUpgradeTest {
                 true,
                 false,
                 false,
-                FieldTable.EMPTY,
+                FieldTable.of(Map.of("x-delayed-type", "direct")),
                 cluster.catalog.incarnation(node(1)).operator());
     }
 }

@@ -21,6 +21,9 @@ final class BucketLog implements MessageLog {
 
     boolean stopsAtDamage;
 
+    /** Whether it serves a holding queue, which also loads in order. */
+    boolean loadsInOrder;
+
     /** A load ends after so many messages, as if they were large. */
     int maxMessages = Integer.MAX_VALUE;
 
@@ -124,7 +127,16 @@ final class BucketLog implements MessageLog {
 
     @Override
     public void load(long from, Priorities priorities, int maxCount, int maxBytes, int ticket) {
-        throw new AssertionError("an elastic queue loads by position");
+        if (!loadsInOrder) {
+            throw new AssertionError("an elastic queue loads by position");
+        }
+        load(
+                kept.tailMap(from).keySet().stream()
+                        .mapToLong(Long::longValue)
+                        .limit(maxCount)
+                        .toArray(),
+                maxBytes,
+                ticket);
     }
 
     @Override

@@ -27,7 +27,8 @@ class ImportReportTest {
         {"rabbit_version": "4.1.0", "queues": [{"name": "süd", "vhost": "/"}], "shovels": []}
         """;
     private static final String PARTIAL = """
-        {"exchanges": [{"name": "delay", "vhost": "/", "type": "x-delayed-message"}],
+        {"exchanges": [{"name": "delay", "vhost": "/", "type": "x-delayed-message",
+                        "arguments": {"x-delayed-type": "x-recent-history"}}],
          "queues": [{"name": "events", "vhost": "/", "type": "stream"}, {"name": "jobs", "vhost": "/"}],
          "parameters": [{"component": "shovel", "vhost": "/", "name": "move", "value": {}}],
          "bindings": [{"source": "delay", "vhost": "/", "destination": "jobs", "routing_key": "k"},
@@ -36,7 +37,7 @@ class ImportReportTest {
     private static final List<String> SKIPPED = List.of(
             "shovel parameter 'move' in vhost '/': shovels are not supported",
             "queue 'events' in vhost '/': streams are not supported",
-            "exchange 'delay' in vhost '/': unsupported exchange type x-delayed-message: no plugin provides it",
+            "exchange 'delay' in vhost '/': unsupported exchange type x-recent-history: no plugin provides it",
             "binding from exchange 'delay' to queue 'jobs' with key 'k' in vhost '/': its source was skipped",
             "binding from exchange 'amq.topic' to queue 'events' with key '' in vhost '/': its destination was skipped");
     private static final String MIRRORED = """

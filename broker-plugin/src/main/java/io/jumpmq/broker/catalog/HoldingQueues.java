@@ -1,0 +1,117 @@
+package io.jumpmq.broker.catalog;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.ReplyCode;
+import io.jumpmq.value.ShortString;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides about the quorum queues in which delayed exchanges keep their pending messages. Such a queue comes and goes with its exchange.
+ * Replication treats it like any other; clients, policies and limits do not reach it.
+ */
+final class HoldingQueues {
+    private static final String PREFIX = "amq.delayed.";
+    private static final String EXCHANGE = "x-delayed-exchange";
+
+    private final Catalog catalog;
+    private final QueueLocator locator;
+
+    HoldingQueues(Catalog catalog) {
+        this.catalog = catalog;
+        this.locator = new QueueLocator(catalog);
+    }
+
+    /** The name of an exchange's holding queue. */
+    static String nameFor(String exchange) {
+        return ShortString.fits(PREFIX + exchange)
+                ? PREFIX + exchange
+                : PREFIX + UUID.nameUUIDFromBytes(exchange.getBytes(UTF_8));
+    }
+
+    /** The exchange whose messages a queue holds; null for an ordinary queue. */
+    static @Nullable String exchangeOf(String queue, FieldTable arguments) {
+        String exchange = queue.startsWith(PREFIX) ? arguments.text(EXCHANGE) : null;
+        return exchange != null && nameFor(exchange).equals(queue) ? exchange : null;
+    }
+
+    /** The changes that give a delayed exchange its holding queue, unless it has one. */
+    List<Change> declare(VirtualHost vhost, Command.DeclareExchange exchange) {
+        QueueRecord existing = vhost.queue(nameFor(exchange.name()));
+        if (existing != null && exchange.name().equals(existing.delayedExchange())) {
+            return List.of();
+        } else if (existing != null) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "delayed exchange '" + exchange.name() + "' needs the name of " + existing + ": delete that queue");
+        }
+        Change.QueueDeclared queue = declaration(
+                vhost,
+                exchange.name(),
+                catalog.highestQueueId() + 1,
+                exchange.connection().node());
+        return locator.place(
+                queue,
+                List.of(),
+                new Command.DeclareQueue(
+                        vhost.name(), queue.name(), true, false, false, queue.arguments(), exchange.connection()));
+    }
+
+    private static Change.QueueDeclared declaration(VirtualHost vhost, String exchange, long id, Incarnation home) {
+        FieldTable arguments = FieldTable.of(new TreeMap<>(Map.of(QueueArguments.TYPE, "quorum", EXCHANGE, exchange)));
+        return new Change.QueueDeclared(vhost.name(), nameFor(exchange), id, true, false, home, null, arguments);
+    }
+
+    /** Empty holding queues for the exchanges that these changes, which forget a node, would leave without one. */
+    List<Change> replace(List<Change> changes, NodeId forgotten) {
+        Incarnation home = catalog.startedMembers().stream()
+                .filter(node -> !node.equals(forgotten))
+                .map(catalog::incarnation)
+                .filter(Objects::nonNull)
+                .min(Comparator.comparing(
+                        Incarnation::node, catalog.cluster().availability().bestFirst()))
+                .orElse(null);
+        boolean replicates = catalog.cluster().replicates() || NodeLifecycle.beginReplication(changes);
+        List<Change> added = new ArrayList<>();
+        long id = catalog.highestQueueId();
+        for (Change change : changes) {
+            if (home != null && change instanceof Change.QueueDeleted deleted) {
+                VirtualHost vhost = catalog.requireVhost(deleted.vhost());
+                String exchange = vhost.requireQueue(deleted.name()).delayedExchange();
+                if (exchange != null && !changes.contains(new Change.ExchangeDeleted(vhost.name(), exchange))) {
+                    added.add(declaration(vhost, exchange, ++id, home));
+                    if (replicates) {
+                        ReplicaSet set = ReplicaSet.of(new QueueSite(home, id), ReplicaSet.DEFAULT_SIZE);
+                        added.add(new Change.ReplicasChanged(vhost.name(), deleted.name(), set));
+                    }
+                }
+            }
+        }
+        return added;
+    }
+
+    /** An older node would take a holding queue for an ordinary one, and could not route to it. */
+    void requireAdmissible(Command.AdmitMember command) {
+        if (command.catalogVersion() < ClusterRecord.REPLICATION
+                && catalog.vhosts().stream()
+                        .flatMap(vhost -> vhost.queues().stream())
+                        .anyMatch(QueueRecord::isHolding)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "node '" + command.member().name() + "' runs version "
+                            + command.member().version()
+                            + ", which does not support this cluster's delayed exchanges: upgrade the node");
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.message.Delay;
+import io.jumpmq.broker.message.Message;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The pending messages of a delayed exchange, by due time and then by position. An entry's {@link QueueEntry#expiresAtMillis} is its
+ * due time, so the log stores and replicates that like any expiry. A message counts until its destinations have confirmed it.
+ */
+final class DelayBacklog implements Backlog {
+    static final Comparator<QueueEntry> BY_DUE_TIME =
+            Comparator.comparingLong(QueueEntry::expiresAtMillis).thenComparingLong(QueueEntry::position);
+
+    /** The memory budget pages by the size of bodies, which lets millions of small messages stay. */
+    private static final int MAX_RESIDENT = 2 * PagedSequence.MAX_LOAD_MESSAGES;
+
+    private final QueueStorage storage;
+    private final DelayOutput delays;
+    private final Sum total = new Sum();
+    private final DelayPaging paging;
+
+    private final TreeSet<QueueEntry> resident = new TreeSet<>(BY_DUE_TIME);
+    private long residentBytes;
+
+    /** Those that were {@linkplain #take taken}, and are not done yet. */
+    private final Set<QueueEntry> taken = new LinkedHashSet<>();
+
+    private long takenFootprint;
+
+    DelayBacklog(QueueStorage storage, DelayOutput delays) {
+        this.storage = storage;
+        this.delays = delays;
+        this.paging = new DelayPaging(storage, total, this::keep);
+    }
+
+    @Override
+    public int count() {
+        return total.count;
+    }
+
+    @Override
+    public long bytes() {
+        return total.bytes;
+    }
+
+    @Override
+    public long lagBytes() {
+        return 0;
+    }
+
+    @Override
+    public boolean isStopped() {
+        return paging.isStopped();
+    }
+
+    @Override
+    public @Nullable QueueEntry head() {
+        return resident.isEmpty() || paging.mayPrecede(resident.first()) ? null : resident.first();
+    }
+
+    /** When the first message is due; {@link QueueEntry#NEVER} if there is none, or the log's answer has to come first. */
+    long nextDueMillis() {
+        QueueEntry head = head();
+        return head == null ? paging.nextDueMillis() : head.expiresAtMillis();
+    }
+
+    @Override
+    public long firstPosition() {
+        return total.count == 0 ? Long.MAX_VALUE : 0;
+    }
+
+    /** The message's own time to live starts in its destination. */
+    @Override
+    public QueueEntry newEntry(
+            Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis) {
+        long dueMillis = delays.wallMillis() + Delay.millis(message) + 1; // The clock rounds down.
+        return QueueEntry.of(message, position, dueMillis, 0, stamp);
+    }
+
+    @Override
+    public void append(QueueEntry entry) {
+        total.add(1, entry.bodyBytes());
+        keep(entry);
+        if (resident.size() > MAX_RESIDENT && storage.log().loads()) {
+            pageOutLast();
+        }
+    }
+
+    private void keep(QueueEntry entry) {
+        resident.add(entry);
+        residentBytes += entry.bodyBytes();
+    }
+
+    /** Takes the {@link #head}, which must be in memory, for its release. */
+    QueueEntry take() {
+        QueueEntry entry = Objects.requireNonNull(resident.pollFirst());
+        residentBytes -= entry.bodyBytes();
+        taken.add(entry);
+        takenFootprint += entry.message().footprint();
+        return entry;
+    }
+
+    boolean isTaken(QueueEntry entry) {
+        return taken.contains(entry);
+    }
+
+    /** The memory of the taken messages, which cannot be paged out. */
+    long takenFootprint() {
+        return takenFootprint;
+    }
+
+    /** Deletes a taken message. */
+    void done(QueueEntry entry) {
+        taken.remove(entry);
+        takenFootprint -= entry.message().footprint();
+        total.add(-1, -entry.bodyBytes());
+        storage.discard(entry);
+    }
+
+    /** Loads paged-out messages that are due, unless a load is in flight. */
+    void load(long wallMillis, long keepBytes) {
+        paging.load(wallMillis, keepBytes, takenFootprint);
+    }
+
+    @Override
+    public void forEachHeld(Consumer<QueueEntry> visitor) {
+        taken.forEach(visitor);
+        resident.forEach(visitor);
+    }
+
+    @Override
+    public void clear(Consumer<QueueEntry> held) {
+        forEachHeld(held);
+        taken.clear();
+        resident.clear();
+        takenFootprint = 0;
+        residentBytes = 0;
+        paging.clear();
+        total.add(-total.count, -total.bytes);
+    }
+
+    @Override
+    public void pageOut(long keepBytes) {
+        while (!resident.isEmpty() && (residentBytes > keepBytes || keepBytes == 0)) {
+            pageOutLast();
+        }
+    }
+
+    private void pageOutLast() {
+        QueueEntry last = Objects.requireNonNull(resident.pollLast());
+        residentBytes -= last.bodyBytes();
+        paging.pageOut(last);
+    }
+
+    @Override
+    public void resume() {
+        paging.resume();
+    }
+
+    @Override
+    public void recover(LogListener.Recovered found) {
+        paging.recover(found);
+    }
+
+    @Override
+    public void loaded(LogListener.Loaded loaded) {
+        paging.loaded(loaded);
+    }
+
+    // A holding queue has no consumers, so nothing is delivered, claimed or returned.
+
+    @Override
+    public void restore(QueueEntry entry) {
+        throw new IllegalStateException("a holding queue has no deliveries");
+    }
+
+    @Override
+    public @Nullable QueueEntry remove(LogListener.Stored stored) {
+        return null;
+    }
+
+    @Override
+    public void markSeen(QueueEntry entry) {}
+
+    @Override
+    public long noteSeen(boolean hasUnacknowledged, long nextPosition) {
+        return -1;
+    }
+}

@@ -1,0 +1,190 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
+
+/** A delayed exchange in a simulated cluster of three nodes. {@code -Dseed} chooses other delays and another order of steps. */
+class DelayedMessagesTest {
+    private static final int CHANNEL = 1;
+    private static final int MINUTE = 60_000;
+    private static final Map<String, Object> QUORUM = Map.of("x-queue-type", "quorum");
+
+    private final long seed = Long.getLong("seed", 1);
+    private final SplittableRandom random = new SplittableRandom(seed);
+    private final ClusterOfBrokers cluster = new ClusterOfBrokers(random.split(), Flaw.none());
+    private final ClusteredNode other = cluster.addThree();
+    private final ClusteredNode leader = cluster.nodes().get(1);
+    private final ClusteredNode third = cluster.nodes().get(2);
+
+    /** By body, in the order of publishing, the earliest time at which a message may arrive. */
+    private final Map<String, Long> due = new LinkedHashMap<>();
+
+    private long confirmed;
+    private int clients;
+
+    DelayedMessagesTest() throws IOException {
+        FieldTable arguments = FieldTable.of(Map.of("x-delayed-type", "fanout"));
+        connect(leader, new ArrayList<>())
+                .send(
+                        CHANNEL,
+                        new Method.ExchangeDeclare(
+                                "later", "x-delayed-message", false, true, false, false, false, arguments));
+        cluster.run(1_000);
+        await("three replicas", () -> holding(other).replicas().inSync().size() == 3);
+    }
+
+    @Test
+    void confirmedMessagesSurviveTheLossOfTheirLeader() {
+        bind(other, "q", QUORUM);
+        publish(third, 40, 30_000);
+        assertThat(holding(other).home().node()).isEqualTo(leader.id());
+
+        leader.crash();
+
+        assertThat(consume(other, "q")).isEqualTo(inDueOrder());
+    }
+
+    @Test
+    void confirmedMessagesSurviveACrashOfAllNodes() throws IOException {
+        bind(other, "q", QUORUM);
+        publish(third, 40, 30_000);
+
+        cluster.nodes().forEach(ClusteredNode::crash);
+        for (ClusteredNode node : cluster.nodes()) {
+            node.start(null);
+        }
+        await("a start", () -> cluster.nodes().stream().allMatch(ClusteredNode::hasBegun));
+
+        assertThat(consume(other, "q")).isEqualTo(inDueOrder());
+    }
+
+    @Test
+    void aDrainedNodeHandsOverWithoutDuplicates() {
+        bind(other, "q", QUORUM);
+        publish(third, 40, 500);
+
+        other.owes(other.broker().broker().commands().administer(List.of(new Command.DrainNode(leader.id(), true))));
+
+        assertThat(consume(other, "q")).isEqualTo(inDueOrder());
+        assertThat(holding(other).home().node()).isNotEqualTo(leader.id());
+    }
+
+    @Test
+    void aDestinationThatIsDownGetsItsMessagesLaterAndDelaysNoOther() throws IOException {
+        bind(other, "up", Map.of());
+        bind(third, "down", Map.of());
+        publish(leader, 40, 10_000);
+        third.crash();
+
+        assertThat(consume(other, "up")).isEqualTo(inDueOrder());
+        assertThat(holding(leader).port().figures().ready()).isEqualTo(40);
+        third.start(null);
+        await("a start", third::hasBegun);
+
+        assertThat(consume(third, "down")).isEqualTo(inDueOrder());
+        await("the confirms", () -> holding(leader).port().figures().ready() == 0);
+        assertThat(other.broker()
+                        .vhost()
+                        .queue("up")
+                        .port()
+                        .figures()
+                        .counters()
+                        .deliveredNoAck())
+                .isEqualTo(40);
+    }
+
+    @Test
+    void aPublishIsNotConfirmedWithoutAMajority() {
+        SimulatedClient publisher = connect(leader, new ArrayList<>());
+        cluster.run(500);
+        other.crash();
+        third.crash();
+
+        publisher.publish(CHANNEL, "later", "", delayed(MINUTE), "alone");
+        cluster.run(10_000);
+        publisher.listen();
+
+        assertThat(confirmed).isZero();
+    }
+
+    private void await(String what, BooleanSupplier condition) {
+        cluster.await(what + " with -Dseed=" + seed, 3 * MINUTE, condition);
+    }
+
+    private static QueueRecord holding(ClusteredNode node) {
+        return node.broker().vhost().exchange("later").holdingQueue();
+    }
+
+    private SimulatedClient connect(ClusteredNode node, List<String> bodies) {
+        SimulatedNode broker = node.broker();
+        SimulatedClient client =
+                new SimulatedClient(broker, ++clients, broker.loops().get(0), (channel, method, content) -> {
+                    if (method instanceof Method.BasicAck ack) {
+                        confirmed = ack.deliveryTag();
+                    } else if (content != null) {
+                        assertThat(cluster.nowMillis()).isGreaterThanOrEqualTo(due.get(content.body()));
+                        bodies.add(content.body());
+                    }
+                });
+        client.send(CHANNEL, new Method.ChannelOpen());
+        client.send(CHANNEL, new Method.ConfirmSelect(false));
+        return client;
+    }
+
+    private void bind(ClusteredNode node, String queue, Map<String, Object> arguments) {
+        SimulatedClient client = connect(node, new ArrayList<>());
+        client.send(
+                CHANNEL, new Method.QueueDeclare(queue, false, true, false, false, false, FieldTable.of(arguments)));
+        client.send(CHANNEL, new Method.QueueBind(queue, "later", "", false, FieldTable.EMPTY));
+        cluster.run(1_000);
+    }
+
+    private static MessageProperties delayed(long millis) {
+        return SimulatedClient.PERSISTENT.with(FieldTable.of(Map.of("x-delay", millis)));
+    }
+
+    /** The delays are a second apart or equal, so the time that the publishes take does not change their order. */
+    private void publish(ClusteredNode node, int count, long shortestDelay) {
+        SimulatedClient publisher = connect(node, new ArrayList<>());
+        for (int i = 0; i < count; i++) {
+            long delay = shortestDelay + 1_000L * random.nextInt(8);
+            due.put("m" + i, cluster.nowMillis() + delay);
+            publisher.publish(CHANNEL, "later", "", delayed(delay), "m" + i);
+        }
+        await("all confirms", () -> {
+            publisher.listen();
+            return confirmed == count;
+        });
+    }
+
+    private List<String> inDueOrder() {
+        return due.keySet().stream().sorted(Comparator.comparing(due::get)).toList();
+    }
+
+    private List<String> consume(ClusteredNode node, String queue) {
+        List<String> bodies = new ArrayList<>();
+        SimulatedClient consumer = connect(node, bodies);
+        consumer.send(CHANNEL, new Method.BasicConsume(queue, "c", false, true, false, false, FieldTable.EMPTY));
+        await("all messages", () -> {
+            consumer.listen();
+            return bodies.size() >= due.size();
+        });
+        return bodies;
+    }
+}
