@@ -13,7 +13,7 @@ start_control_plane() {
     echo "$token,admin,admin,system:masters" >"$work/tokens"
     openssl ecparam -name prime256v1 -genkey -noout -out "$work/accounts.key"
     make_certificate api "$work/api"
-    export KUBECONFIG=$work/kubeconfig
+    export KUBECONFIG=$work/kubeconfig GOGC=400 # Less CPU for Go's garbage collection.
     jq -n --arg token "$token" --arg ca "$work/api.crt" '{apiVersion: "v1", kind: "Config", "current-context": "test",
         clusters: [{name: "test", cluster: {server: "https://127.0.0.1:6443", "certificate-authority": $ca}}],
         users: [{name: "test", user: {$token}}],
@@ -22,7 +22,8 @@ start_control_plane() {
     etcd --data-dir /run/etcd --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 \
         --listen-peer-urls http://127.0.0.1:2380 &>"$work/etcd.out" &
     kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.0.1 --advertise-address 10.0.0.1 \
-        --endpoint-reconciler-type none --service-cluster-ip-range 10.1.0.0/24 --token-auth-file "$work/tokens" \
+        --enable-priority-and-fairness=false --endpoint-reconciler-type none \
+        --service-cluster-ip-range 10.1.0.0/24 --token-auth-file "$work/tokens" \
         --tls-cert-file "$work/api.crt" --tls-private-key-file "$work/api.key" --service-account-issuer test \
         --service-account-key-file "$work/accounts.key" --service-account-signing-key-file "$work/accounts.key" \
         &>"$work/apiserver.out" &
@@ -65,8 +66,8 @@ make_image() {
     : >/run/hosts
 }
 
-# By pod name: the directory of its latest start, its address, and its process.
-declare -A directories addresses processes
+# By pod name: the directory of its latest start, its address, its process, and the URLs of its probes.
+declare -A directories addresses processes probes
 starts=0
 
 # Reads what the kubelet needs from the API server. The functions below use this copy.
@@ -88,12 +89,12 @@ spec() {
 
 # Writes the files of a pod's secrets and config maps, as the kubelet does at a start and after a change.
 sync_volumes() {
-    local volume mode file content
-    while read -r volume mode file content; do
+    local volume mode group file content
+    while read -r volume mode group file content; do
         base64 --decode <<<"$content" >"$work/file"
-        install -D -m "$(printf %o "$mode")" -g "$(spec "$1" .securityContext.fsGroup)" "$work/file" \
-            "${directories[$1]}/volumes/$volume/$file"
-    done < <(objects --argjson volumes "$(spec "$1" .volumes)" '$volumes[] | "\(.name) \((.secret // .configMap).defaultMode) " + (
+        install -D -m "$(printf %o "$mode")" -g "$group" "$work/file" "${directories[$1]}/volumes/$volume/$file"
+    done < <(objects --argjson spec "$(spec "$1" .)" '$spec.volumes[]
+        | "\(.name) \((.secret // .configMap).defaultMode) \($spec.securityContext.fsGroup) " + (
         (.secret // empty | named("Secret"; .secretName).data), (.configMap // empty | named("ConfigMap"; .name).data | map_values(@base64))
         | to_entries[] | "\(.key) \(.value)")')
 }
@@ -102,7 +103,7 @@ sync_volumes() {
 mount_pod() {
     local pod=${directories[$1]} volume path claim source mounts
     mounts=$(spec "$1" '$container.volumeMounts[] | .name as $name
-        | "\(.name) \(.mountPath) \($pod.spec.volumes[] | select(.name == $name).persistentVolumeClaim.claimName // "")"')
+        | "\(.name) \(.mountPath) \($pod.spec.volumes[] | select(.name == $name) | .persistentVolumeClaim.claimName // "")"')
     while read -r _ path _; do
         mkdir -p "$pod/layer$path"
     done <<<"$mounts"
@@ -161,7 +162,7 @@ enter() {
 
 # Starts a pod at a new address.
 start_pod() {
-    local pod=/run/pods/$((++starts)) arguments
+    local pod=/run/pods/$((++starts)) arguments kind url
     directories[$1]=$pod
     addresses[$1]=10.0.0.$((starts + 1))
     mkdir -p "$pod/root"
@@ -171,12 +172,15 @@ start_pod() {
     mapfile -t arguments < <(spec "$1" "$variables"' as $variables | $container.args[] | gsub("\\$\\((?<name>\\w+)\\)"; $variables[.name])')
     enter "$1" docker-entrypoint.sh "${arguments[@]}" &>>"$work/$1.log" &
     processes[$1]=$!
+    while read -r kind url; do
+        probes[$1/$kind]=$url
+    done < <(spec "$1" '("startup", "liveness", "readiness") as $kind | $container["\($kind)Probe"].httpGet as $get
+        | "\($kind) http://\($ip):\($container.ports[] | select(.name == $get.port).containerPort)\($get.path)"')
 }
 
 # probe POD startup|liveness|readiness
 probe() {
-    curl --silent --fail --max-time 60 "$(spec "$1" "\$container.$2Probe.httpGet"' as $get
-        | "http://\($ip):\($container.ports[] | select(.name == $get.port).containerPort)\($get.path)"')"
+    curl --silent --fail --max-time 60 "${probes[$1/$2]}"
 }
 
 await_ready() {
