@@ -18,6 +18,8 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -258,7 +260,8 @@ class HttpsTest {
 
     @Test
     void aCertificateOfTomorrowIsToldWhateverThePeriod() throws Exception {
-        TestCertificate tomorrow = TestCertificate.of(directory, "tomorrow", 900, "-startdate", "+1d");
+        TestCertificate tomorrow =
+                TestCertificate.of(directory, "tomorrow", Instant.now().plus(Duration.ofDays(1)), 900);
         try (JumpMq broker =
                 builder().management(0).prometheus(ANY_PORT, tomorrow.tls()).start()) {
             JsonNode failed = json(

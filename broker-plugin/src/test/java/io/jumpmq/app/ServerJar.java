@@ -4,17 +4,24 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
-/** How tests start many servers: with classes as a first one had them in memory, which takes half the time. */
+/** Starts the servers of tests cheaply: with the classes of a busy server from an archive, which takes half the time. */
 public final class ServerJar {
     private static final Path JAR = Path.of("target", "jumpmq.jar").toAbsolutePath();
+    private static final Path ARCHIVE = JAR.resolveSibling("test-servers.jsa");
 
-    /** What Java is told of an archive; empty: no server has started yet. */
+    /** Names the jar and the Java that the archive fits. Its lock lets one test process make the archive for all. */
+    private static final Path STAMP = JAR.resolveSibling("test-servers.stamp");
+
+    /** The Java option for the archive; empty until the first server starts. */
     private static String classes = "";
 
     private ServerJar() {}
@@ -22,12 +29,20 @@ public final class ServerJar {
     /** The command, up to the server's own options. */
     public static synchronized List<String> command(List<String> javaOptions) throws IOException {
         if (classes.isEmpty()) {
-            archiveClasses();
+            try {
+                updateArchive();
+            } finally {
+                classes = Files.exists(ARCHIVE)
+                        ? "-XX:SharedArchiveFile=" + ARCHIVE
+                        : "-Xshare:auto"; // Not every Java makes one.
+            }
         }
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
+                "-XX:MetaspaceSize=64m",
+                "-XX:-UsePerfData",
                 "-Xlog:cds=off",
                 "-Xlog:cds+dynamic=off",
                 classes));
@@ -36,22 +51,34 @@ public final class ServerJar {
         return command;
     }
 
-    private static void archiveClasses() throws IOException {
+    private static void updateArchive() throws IOException {
+        String wanted = Files.size(JAR) + " " + Files.getLastModifiedTime(JAR) + " " + Runtime.version();
+        try (RandomAccessFile stamp = new RandomAccessFile(STAMP.toFile(), "rw")) {
+            stamp.getChannel().lock(); // Closing the file releases it.
+            if (!wanted.equals(stamp.readLine())) {
+                stamp.setLength(0);
+                Files.deleteIfExists(ARCHIVE);
+                makeArchive();
+                stamp.writeBytes(wanted);
+            }
+        }
+    }
+
+    private static void makeArchive() throws IOException {
         Path folder = Files.createTempDirectory(JAR.getParent(), "first-server");
-        Path archive = folder.resolve("classes.jsa");
-        archive.toFile().deleteOnExit();
-        classes = "-XX:ArchiveClassesAtExit=" + archive;
         try {
+            classes = "-XX:ArchiveClassesAtExit=" + ARCHIVE;
             NodeProcess first = new NodeProcess("first", folder).start();
             classes = "-Xshare:auto";
             exercise(first, new NodeProcess("second", folder));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
-        } finally {
-            classes = Files.exists(archive)
-                    ? "-XX:SharedArchiveFile=" + archive
-                    : "-Xshare:auto"; // Not every Java makes one.
+        }
+        try (Stream<Path> files = Files.walk(folder)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
         }
     }
 

@@ -1,75 +1,97 @@
 package io.jumpmq.app;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.transport.Tls;
 import java.io.IOException;
 import java.io.InputStream;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.KeyStore;
+import java.security.SecureRandom;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
-import java.util.ArrayList;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
-import java.util.List;
+import java.util.Date;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate made for a test alone, by the JDK's keytool.
+ * A certificate made for a test alone.
  *
  * @param certificate PEM
  * @param key its private key, PEM
- * @param store both
  */
-public record TestCertificate(Path certificate, Path key, Path store) {
-    private static final String PASSWORD = "test-only";
+public record TestCertificate(Path certificate, Path key, X500Principal subject, KeyPair keys) {
+    private static final SecureRandom SERIAL_NUMBERS = new SecureRandom();
 
-    /**
-     * One for {@code localhost} that nobody else has signed, in files of the name given.
-     *
-     * @param more options of keytool
-     */
-    public static TestCertificate of(Path directory, String name, int daysValid, String... more) throws Exception {
-        List<String> options = new ArrayList<>(List.of(more));
-        options.addAll(List.of("-ext", "SAN=dns:localhost", "-validity", Integer.toString(daysValid)));
-        return of(directory, name, options);
+    /** A self-signed one for {@code localhost}, in files of the name given. */
+    public static TestCertificate of(Path directory, String name, int daysValid) throws Exception {
+        return of(directory, name, Instant.now(), daysValid);
+    }
+
+    static TestCertificate of(Path directory, String name, Instant validFrom, int daysValid) throws Exception {
+        TestCertificate own = withNewKey(directory, name);
+        return own.issue(own, validFrom, daysValid, forHost("localhost"));
     }
 
     /** An authority. */
     public static TestCertificate authority(Path directory, String name) throws Exception {
-        return of(directory, name, List.of("-ext", "BC:critical=ca:true"));
-    }
-
-    private static TestCertificate of(Path directory, String name, List<String> options) throws Exception {
-        Path store = directory.resolve(name + ".p12");
-        List<String> arguments = new ArrayList<>(List.of("-genkeypair", "-keyalg", "EC", "-dname", "CN=" + name));
-        arguments.addAll(options);
-        keytool(store, arguments.toArray(String[]::new));
-        KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD.toCharArray());
-        return new TestCertificate(
-                pem(
-                        directory.resolve(name + ".crt"),
-                        "CERTIFICATE",
-                        keys.getCertificate("it").getEncoded()),
-                pem(
-                        directory.resolve(name + ".key"),
-                        "PRIVATE KEY",
-                        keys.getKey("it", PASSWORD.toCharArray()).getEncoded()),
-                store);
+        TestCertificate own = withNewKey(directory, name);
+        return own.issue(
+                own, Instant.now(), 90, Extension.create(Extension.basicConstraints, true, new BasicConstraints(true)));
     }
 
     /** The same key with a certificate for {@code host} that an authority has signed. */
     public TestCertificate signedBy(TestCertificate authority, String host) throws Exception {
-        byte[] request = keytool(store, "-certreq");
-        byte[] signed =
-                keytool(authority.store, request, "-gencert", "-rfc", "-ext", "SAN=dns:" + host, "-validity", "30");
-        return new TestCertificate(Files.write(certificate, signed), key, store);
+        return issue(authority, Instant.now(), 30, forHost(host));
+    }
+
+    private static TestCertificate withNewKey(Path directory, String name) throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(256);
+        KeyPair keys = generator.generateKeyPair();
+        Path key = pem(
+                directory.resolve(name + ".key"),
+                "PRIVATE KEY",
+                keys.getPrivate().getEncoded());
+        return new TestCertificate(directory.resolve(name + ".crt"), key, new X500Principal("CN=" + name), keys);
+    }
+
+    private static Extension forHost(String host) throws IOException {
+        return Extension.create(
+                Extension.subjectAlternativeName, false, new GeneralNames(new GeneralName(GeneralName.dNSName, host)));
+    }
+
+    private TestCertificate issue(TestCertificate issuer, Instant from, int days, Extension extension)
+            throws Exception {
+        byte[] encoded = new JcaX509v3CertificateBuilder(
+                        issuer.subject,
+                        new BigInteger(64, SERIAL_NUMBERS),
+                        Date.from(from),
+                        Date.from(from.plus(Duration.ofDays(days))),
+                        subject,
+                        keys.getPublic())
+                .addExtension(extension)
+                .build(new JcaContentSignerBuilder("SHA256withECDSA").build(issuer.keys.getPrivate()))
+                .getEncoded();
+        pem(certificate, "CERTIFICATE", encoded);
+        return this;
     }
 
     /** For a listener that asks clients for nothing. */
@@ -84,48 +106,34 @@ public record TestCertificate(Path certificate, Path key, Path store) {
 
     /** Likewise for one that shows a certificate of its own. */
     public SSLContext trust(TestCertificate client) throws Exception {
-        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keys.init(KeyStore.getInstance(client.store.toFile(), PASSWORD.toCharArray()), PASSWORD.toCharArray());
-        return context(keys.getKeyManagers());
+        char[] password = {};
+        KeyStore store = KeyStore.getInstance("JKS");
+        store.load(null, null);
+        store.setKeyEntry("it", client.keys.getPrivate(), password, new Certificate[] {client.read()});
+        KeyManagerFactory managers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        managers.init(store, password);
+        return context(managers.getKeyManagers());
     }
 
-    private SSLContext context(KeyManager @Nullable [] keys) throws Exception {
+    private Certificate read() throws Exception {
+        try (InputStream in = Files.newInputStream(certificate)) {
+            return CertificateFactory.getInstance("X.509").generateCertificate(in);
+        }
+    }
+
+    private SSLContext context(KeyManager @Nullable [] managers) throws Exception {
         KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);
-        try (InputStream in = Files.newInputStream(certificate)) {
-            trusted.setCertificateEntry(
-                    "it", CertificateFactory.getInstance("X.509").generateCertificate(in));
-        }
+        trusted.setCertificateEntry("it", read());
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(trusted);
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(keys, trust.getTrustManagers(), null);
+        context.init(managers, trust.getTrustManagers(), null);
         return context;
     }
 
     private static Path pem(Path file, String what, byte[] encoded) throws IOException {
         String text = Base64.getMimeEncoder(64, "\n".getBytes(US_ASCII)).encodeToString(encoded);
         return Files.writeString(file, "-----BEGIN " + what + "-----\n" + text + "\n-----END " + what + "-----\n");
-    }
-
-    private static byte[] keytool(Path store, String... arguments) throws Exception {
-        return keytool(store, new byte[0], arguments);
-    }
-
-    private static byte[] keytool(Path store, byte[] input, String... arguments) throws Exception {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-        command.addAll(List.of(arguments));
-        command.addAll(List.of("-alias", "it", "-storetype", "PKCS12", "-storepass", PASSWORD));
-        command.addAll(List.of("-keystore", store.toString()));
-        Process keytool = new ProcessBuilder(command).start();
-        keytool.getOutputStream().write(input);
-        keytool.getOutputStream().close();
-        byte[] output = keytool.getInputStream().readAllBytes();
-        String errors = new String(keytool.getErrorStream().readAllBytes(), UTF_8);
-        assertThat(keytool.waitFor())
-                .as("%s%s", new String(output, UTF_8), errors)
-                .isZero();
-        return output;
     }
 }
