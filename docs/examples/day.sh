@@ -42,13 +42,18 @@ unload() {
     done
 }
 
-# There may be more: a message can arrive although its confirm does not.
+# There may be more: a message can arrive although its confirm does not. A queue has no count while its leader changes.
 require_all() {
-    found=$(on 1 ctl -s list_queues messages | awk '{ sum += $1 } END { print sum + 0 }')
-    [ "$found" -ge "$expected" ] || {
-        echo "$found messages are there, and $expected were confirmed" >&2
-        exit 1
-    }
+    deadline=$(($(date +%s) + 60))
+    until
+        found=$(on 1 ctl -s list_queues messages | awk '{ sum += $1 } END { print sum + 0 }')
+        [ "$found" -ge "$expected" ]
+    do
+        [ "$(date +%s)" -lt "$deadline" ] || {
+            echo "$found messages are there, and $expected were confirmed" >&2
+            exit 1
+        }
+    done
     echo "$found messages are there, of $expected that have to be."
     expected=$found
 }

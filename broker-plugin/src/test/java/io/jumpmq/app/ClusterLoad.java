@@ -60,6 +60,7 @@ final class ClusterLoad {
         this.exchange = exchange;
         this.areReplicated = areReplicated;
         for (NodeProcess node : nodes) {
+            node.awaitBindings(exchange, queues.size());
             publishers.put(node.name, new Publisher(node));
         }
         for (int i = 0; i < queues.size(); i++) {

@@ -71,6 +71,7 @@ class ElasticClientsIT {
             channel.queueDeclare(QUEUE, true, false, false, Map.of("x-queue-type", "quorum", "x-elastic", true));
             channel.queueBind(QUEUE, "amq.fanout", "");
         }
+        nodes.forEach(node -> node.awaitBindings("amq.fanout", 1));
         for (int left = Integer.getInteger("elastic.rounds", 1); left > 0; left--) {
             NodeProcess killed = round();
             if (left > 1) {

@@ -48,7 +48,7 @@ class ElasticMembersTest {
                         .containsExactly("1", changed));
             }
             nodes.remove(1).close();
-            Api.of(nodes.get(0)).get(MEMBERS).expect(503);
+            await().untilAsserted(() -> Api.of(nodes.get(0)).get(MEMBERS).expect(503));
         } finally {
             nodes.forEach(JumpMq::close);
         }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.MessageProperties;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashSet;
@@ -81,12 +82,13 @@ final class Ledger {
         }
         Set<String> found = ConcurrentHashMap.newKeySet();
         try (Connection connection = node.connect()) {
+            Reachable.await(connection, queues);
             Channel channel = connection.createChannel();
             for (String queue : queues) {
                 channel.basicConsume(
                         queue, true, (tag, delivery) -> found.add(new String(delivery.getBody(), UTF_8)), tag -> {});
             }
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(Timeouts.SECONDS);
             while (!found.containsAll(promised) && System.nanoTime() < deadline) {
                 TimeUnit.MILLISECONDS.sleep(100);
             }

@@ -68,6 +68,7 @@ class MovingQueueIT {
                 channel.queueBind("q" + i, "ring", "10");
             }
         }
+        NODES.forEach(node -> node.awaitBindings("ring", QUEUES));
         List<Future<Integer>> publishers = new ArrayList<>();
         List<Connection> consuming = new ArrayList<>();
         for (int i = 0; i < QUEUES; i++) {
@@ -120,6 +121,7 @@ class MovingQueueIT {
         NODES.get(1).awaitReady();
         assertThat(move("backlog", "n2", "--format", "json").out()).contains("\"node\" : \"n2\"", "\"done\" : true");
         try (Connection connection = NODES.get(2).connect()) {
+            Reachable.await(connection, List.of("backlog"));
             Channel channel = connection.createChannel();
             BlockingQueue<byte[]> found = new LinkedBlockingQueue<>();
             channel.basicConsume("backlog", true, (tag, message) -> found.add(message.getBody()), tag -> {});
@@ -139,6 +141,7 @@ class MovingQueueIT {
     void whatCannotBeMovedIsRefusedWithTheReason() throws Exception {
         try (Connection connection = NODES.get(0).connect()) {
             String mine = connection.createChannel().queueDeclare().getQueue();
+            NodeProcess.await("n3 knows it", () -> NODES.get(2).status("GET", "queues/%2F/" + mine, null) == 200);
             assertThat(move(mine, "n2").err()).contains("is exclusive: it stays on the node of its connection");
             assertThat(move(mine, "n4").err()).contains("the cluster has no node 'n4'");
             assertThat(move("none", "n2")).satisfies(run -> {

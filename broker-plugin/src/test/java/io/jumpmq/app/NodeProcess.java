@@ -95,6 +95,7 @@ final class NodeProcess {
                 "jumpmq.store.segment_size=4MiB"));
         command.addAll(options);
         Path log = folder.resolve(name + ".log");
+        NodeLogs.add(log);
         process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
@@ -133,6 +134,13 @@ final class NodeProcess {
             votes += member.path("role").asText().equals("learner") ? 0 : 1;
         }
         return votes;
+    }
+
+    /** The reply to a change waits for the other nodes only briefly, so a busy one may apply it later. */
+    void awaitBindings(String exchange, int count) {
+        await(
+                name + " has the bindings of " + exchange,
+                () -> get("exchanges/%2F/" + exchange + "/bindings/source").size() >= count);
     }
 
     /** Waits until clients are let in. */

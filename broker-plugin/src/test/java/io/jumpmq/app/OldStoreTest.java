@@ -224,7 +224,9 @@ class OldStoreTest {
         List<String> addresses = addresses();
         for (boolean takeMessages : List.of(false, true)) {
             runCluster(folder, addresses, nodes -> {
-                nodes.forEach(OldStoreTest::awaitAllQueues);
+                for (JumpMq node : nodes) {
+                    awaitAllQueues(node);
+                }
                 assertHolds(fixture, nodes, takeMessages);
             });
         }
@@ -291,10 +293,18 @@ class OldStoreTest {
         }
     }
 
-    private static void awaitAllQueues(JumpMq node) {
+    private static void awaitAllQueues(JumpMq node) throws Exception {
         await().untilAsserted(() -> assertThat(Endpoint.of(node).get("queues"))
                 .isNotEmpty()
                 .allMatch(queue -> queue.path("state").asText().equals("running")));
+        try (Connection connection = Endpoint.of(node).connect()) {
+            JsonNode queues = Endpoint.of(node).get("queues/shop");
+            Reachable.await(
+                    connection,
+                    queues.valueStream()
+                            .map(queue -> queue.path("name").asText())
+                            .toList());
+        }
     }
 
     private static void assertPassesStoreCheck(Path directory) {

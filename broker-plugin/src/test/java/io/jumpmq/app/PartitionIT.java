@@ -167,7 +167,7 @@ class PartitionIT {
             bind(others.get(queues % 2));
             TimeUnit.SECONDS.sleep(1);
         }
-        assertThat(rings()).hasSize(2);
+        NodeProcess.await("each side has its own ring", () -> rings().size() == 2);
         nodes.all().forEach(node -> nodes.proxy(node).mend());
         expectAgreement(System.nanoTime());
         bind(alone);

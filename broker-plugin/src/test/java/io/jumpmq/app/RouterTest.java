@@ -147,9 +147,9 @@ class RouterTest extends RouterScenario {
         thaw.complete(null);
         channel.waitForConfirmsOrDie();
         assertThat(drain(channel, "blocked")).hasSize(1);
-        assertThat(api(router, "GET", "health/checks/ready-to-serve-clients", "")
+        await().untilAsserted(() -> assertThat(api(router, "GET", "health/checks/ready-to-serve-clients", "")
                         .statusCode())
-                .isEqualTo(200);
+                .isEqualTo(200));
         await().until(() -> get(node, "routers").findValuesAsText("state").equals(List.of("alive", "alive")));
     }
 
@@ -209,8 +209,9 @@ class RouterTest extends RouterScenario {
                                 List.of("r3", "alive", "site", "0")));
             }
             assertThat(get(node, "nodes")).hasSize(3);
-            assertThat(ask(node.prometheusPort(), "GET", "/metrics", "").body())
-                    .contains("jumpmq_routers{state=\"alive\"} 3", "jumpmq_gossip_backlog");
+            await().untilAsserted(() -> assertThat(
+                            ask(node.prometheusPort(), "GET", "/metrics", "").body())
+                    .contains("jumpmq_routers{state=\"alive\"} 3", "jumpmq_gossip_backlog"));
         }
 
         await().until(() -> get(node, "routers").findValuesAsText("name").equals(List.of("r1", "r2")));

@@ -72,7 +72,7 @@ class WaitDrainedClusterTest {
         leader.close();
         await().until(() -> drained(asked, marks).contains("\"messages\":5"));
         direct.queuePurge("old");
-        assertThat(drained(asked, marks)).contains("\"drained\":true");
+        await().untilAsserted(() -> assertThat(drained(asked, marks)).contains("\"drained\":true"));
 
         assertThat(drained(asked, "{\"queues\": [{\"name\": \"stranded\", \"position\": 0}]}"))
                 .contains("unreachable", "\"drained\":false");

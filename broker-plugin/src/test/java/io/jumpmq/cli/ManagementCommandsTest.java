@@ -193,12 +193,18 @@ class ManagementCommandsTest {
                 .isEqualTo(Files.readString(file).replaceAll("\"epoch\": \\d+", ""));
     }
 
+    private static void publishConfirmed(Channel channel, String queue) throws Exception {
+        channel.confirmSelect();
+        channel.basicPublish("", queue, null, new byte[0]);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+    }
+
     @Test
     void aQueueIsDrained() throws Exception {
         topology();
         try (Connection connection = connect()) {
             Channel channel = connection.createChannel();
-            channel.basicPublish("", "q2", null, new byte[0]);
+            publishConfirmed(channel, "q2");
             Result late = run("ring", "drain", "orders", "q2", "--yes", "--timeout", "0");
             assertThat(late.code()).isEqualTo(1);
             assertThat(late.out()).contains("q2 is off the ring");
@@ -407,7 +413,7 @@ class ManagementCommandsTest {
     void queuesArePurgedAndDeleted() throws Exception {
         topology();
         try (Connection connection = connect()) {
-            connection.createChannel().basicPublish("", "q1", null, new byte[0]);
+            publishConfirmed(connection.createChannel(), "q1");
         }
         assertThat(run("ctl", "delete_queue", "q1", "--if-empty").code()).isEqualTo(69);
         assertThat(ok("ctl", "purge_queue", "q1").out()).isEqualTo("Purging queue 'q1' in vhost '/' ...\n");

@@ -129,19 +129,22 @@ class ReplicaOperatorsTest {
         void statusShowsEachReplicaFromAnyNode() throws Exception {
             declare(2, "q", 3);
             publish("q", "one");
-            JsonNode status = api.get("queues/quorum/%2F/q/status").expect(200).json();
-            assertThat(status.findValuesAsText("Node Name")).containsExactly("n1", "n2", "n3");
-            assertThat(status.findValuesAsText("Raft State")).containsExactly("follower", "leader", "follower");
-            assertThat(status.findValuesAsText("Membership")).containsOnly("voter");
-            assertThat(status.at("/0/Lag Bytes").isNumber()).isTrue();
-            assertThat(succeed("queues quorum_status q"))
-                    .contains("n2\tleader\tvoter", "\n3 of 3 requested")
-                    .doesNotContain("UNDER");
-            assertThat(succeed("ctl -s list_queues leader members online in_sync under_replicated"))
-                    .isEqualTo("n2\t[n1, n2, n3]\t[n1, n2, n3]\t[n1, n2, n3]\tfalse\n");
-            assertThat(Scrape.of(NODES.get(1).prometheusPort(), "/metrics")
-                            .value("rabbitmq_raft_commit_latency_seconds", Map.of()))
-                    .isPositive();
+            await().untilAsserted(() -> {
+                JsonNode status =
+                        api.get("queues/quorum/%2F/q/status").expect(200).json();
+                assertThat(status.findValuesAsText("Node Name")).containsExactly("n1", "n2", "n3");
+                assertThat(status.findValuesAsText("Raft State")).containsExactly("follower", "leader", "follower");
+                assertThat(status.findValuesAsText("Membership")).containsOnly("voter");
+                assertThat(status.at("/0/Lag Bytes").isNumber()).isTrue();
+                assertThat(succeed("queues quorum_status q"))
+                        .contains("n2\tleader\tvoter", "\n3 of 3 requested")
+                        .doesNotContain("UNDER");
+                assertThat(succeed("ctl -s list_queues leader members online in_sync under_replicated"))
+                        .isEqualTo("n2\t[n1, n2, n3]\t[n1, n2, n3]\t[n1, n2, n3]\tfalse\n");
+                assertThat(Scrape.of(NODES.get(1).prometheusPort(), "/metrics")
+                                .value("rabbitmq_raft_commit_latency_seconds", Map.of()))
+                        .isPositive();
+            });
             api.get(CRITICAL).expect(200);
             api.get(LEADERS + "/all-vhosts/").expect(200);
         }
@@ -152,12 +155,14 @@ class ReplicaOperatorsTest {
             assertThat(queue("big").at("/replication/under_replicated").asBoolean())
                     .isTrue();
             assertThat(succeed("queues quorum_status big")).contains("UNDER-REPLICATED: 3 of 5");
-            assertThat(metric("jumpmq_replication_under_replicated_queues", Map.of()))
-                    .isEqualTo(1);
-            assertThat(metric("jumpmq_replication_replicas_requested", Map.of("queue", "big")))
-                    .isEqualTo(5);
-            assertThat(metric("jumpmq_replication_replicas_available", Map.of("queue", "big")))
-                    .isEqualTo(3);
+            await().untilAsserted(() -> {
+                assertThat(metric("jumpmq_replication_under_replicated_queues", Map.of()))
+                        .isEqualTo(1);
+                assertThat(metric("jumpmq_replication_replicas_requested", Map.of("queue", "big")))
+                        .isEqualTo(5);
+                assertThat(metric("jumpmq_replication_replicas_available", Map.of("queue", "big")))
+                        .isEqualTo(3);
+            });
         }
 
         @Test
@@ -339,19 +344,22 @@ class ReplicaOperatorsTest {
         @Test
         @Order(1)
         void documentsRingAndMetricsTellDownFromUnderReplicated() throws Exception {
-            assertThat(succeed("ctl -s list_queues name state online under_replicated"))
-                    .isEqualTo("one\tdown\t[]\ttrue\nthree\trunning\t[n1, n2]\ttrue\ntwo\tdown\t[n1]\ttrue\n");
-            assertThat(succeed("queues quorum_status three"))
-                    .contains("n3\tnoproc\tpromotable", "UNDER-REPLICATED: 2 of 3");
-            assertThat(succeed("ring show ring"))
-                    .contains("50.0% of all keys go to destinations that are down", "are in sync for three");
-            assertThat(metric("jumpmq_ring_down_ratio", Map.of("exchange", "ring")))
-                    .isEqualTo(0.5);
-            assertThat(metric("jumpmq_replication_under_replicated_queues", Map.of()))
-                    .isEqualTo(3);
-            assertThat(metric("jumpmq_replication_below_minimum_queues", Map.of()))
-                    .isEqualTo(2);
-            assertThat(metric("jumpmq_replication_leaderless_queues", Map.of())).isEqualTo(1);
+            await().untilAsserted(() -> {
+                assertThat(succeed("ctl -s list_queues name state online under_replicated"))
+                        .isEqualTo("one\tdown\t[]\ttrue\nthree\trunning\t[n1, n2]\ttrue\ntwo\tdown\t[n1]\ttrue\n");
+                assertThat(succeed("queues quorum_status three"))
+                        .contains("n3\tnoproc\tpromotable", "UNDER-REPLICATED: 2 of 3");
+                assertThat(succeed("ring show ring"))
+                        .contains("50.0% of all keys go to destinations that are down", "are in sync for three");
+                assertThat(metric("jumpmq_ring_down_ratio", Map.of("exchange", "ring")))
+                        .isEqualTo(0.5);
+                assertThat(metric("jumpmq_replication_under_replicated_queues", Map.of()))
+                        .isEqualTo(3);
+                assertThat(metric("jumpmq_replication_below_minimum_queues", Map.of()))
+                        .isEqualTo(2);
+                assertThat(metric("jumpmq_replication_leaderless_queues", Map.of()))
+                        .isEqualTo(1);
+            });
         }
 
         @Test
@@ -388,7 +396,8 @@ class ReplicaOperatorsTest {
             publish("one", "new");
             assertThat(succeed("queues force-leader two n1 --yes")).contains("has every confirmed message");
             publish("two", "new");
-            assertThat(succeed("ctl -s list_queues name messages")).isEqualTo("one\t1\nthree\t1\ntwo\t2\n");
+            await().untilAsserted(() ->
+                    assertThat(succeed("ctl -s list_queues name messages")).isEqualTo("one\t1\nthree\t1\ntwo\t2\n"));
         }
     }
 }

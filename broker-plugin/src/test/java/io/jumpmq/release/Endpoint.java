@@ -29,7 +29,7 @@ public record Endpoint(int amqpPort, int httpPort) {
     }
 
     /** Connects as the user that {@link Workload} creates. */
-    Connection connect() throws IOException, TimeoutException {
+    public Connection connect() throws IOException, TimeoutException {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setHost("127.0.0.1");
         factory.setPort(amqpPort);
