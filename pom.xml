@@ -476,7 +476,7 @@
           <configuration>
             <!-- Most of them wait for processes that were killed or cut off. In this order no long one comes last. -->
             <forkCount>3</forkCount>
-            <runOrder>reversealphabetical</runOrder>
+            <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <groups>${included.tests}</groups>
             <excludedGroups>${excluded.tests}</excludedGroups>
