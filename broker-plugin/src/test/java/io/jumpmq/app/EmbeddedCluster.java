@@ -52,6 +52,7 @@ public final class EmbeddedCluster {
     static JumpMq startNode(int number, Path folder, Map<String, String> settings, @Nullable String contact)
             throws IOException {
         Settings.Builder all = new Settings.Builder().set("test", "cluster.port", "127.0.0.1:0");
+        all.set("test", "cluster.propagation_timeout", "3000"); // Tests read a change from another node at once.
         settings.forEach((key, value) -> all.set("test", key, value));
         if (contact != null) {
             all.set("test", "cluster.join", contact);
