@@ -123,13 +123,17 @@ class DelayedExchangeTest {
             publish("later", "k", delay);
             assertThat(nextDelay("q")).as("%s", delay.getClass()).isEqualTo(-7L);
         }
-        for (Object none : List.of(0, -HOUR, 1L << 32, "soon", true)) {
+        for (Object none : List.of(0, -HOUR, "soon", true)) {
             publish("later", "k", none);
             assertThat(channel.basicGet("q", true).getProps().getHeaders().get("x-delay"))
                     .hasToString(none.toString());
         }
-        publish("later", "k", (1L << 32) - 1);
-        awaitPending(1);
+        for (Object huge : List.of(1L << 32, Long.MAX_VALUE, 1e30, "9".repeat(30))) {
+            publish("later", "k", huge);
+        }
+        publish("later", "k", 1);
+        assertThat(nextDelay("q")).isEqualTo(-1L);
+        awaitPending(4);
     }
 
     @Test

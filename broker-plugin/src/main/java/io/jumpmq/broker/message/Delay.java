@@ -3,19 +3,18 @@ package io.jumpmq.broker.message;
 import io.jumpmq.value.LongString;
 import org.jspecify.annotations.Nullable;
 
-/** The header {@code x-delay}, by the rules of RabbitMQ's delayed-message plugin. */
+/** The header {@code x-delay}, by the rules of RabbitMQ's delayed-message plugin, but without its upper limit. */
 public final class Delay {
-    /** About 49.7 days. */
-    public static final long MAX_MILLIS = 0xffff_ffffL;
+    /** Millions of years. A longer delay is cut to this, so that a due time cannot overflow. */
+    private static final long MAX_MILLIS = 1L << 62;
 
     private static final String HEADER = "x-delay";
 
     private Delay() {}
 
-    /** How long a delayed exchange holds the message; 0 if the header is absent, not a number, or not from 1 to {@link #MAX_MILLIS}. */
+    /** How long a delayed exchange holds the message; 0 if the header is absent, not a number, or not positive. */
     public static long millis(Message message) {
-        long millis = number(message.header().header(HEADER));
-        return millis > 0 && millis <= MAX_MILLIS ? millis : 0;
+        return Math.max(0, Math.min(MAX_MILLIS, number(message.header().header(HEADER))));
     }
 
     /** The message as it is routed when it is due: with a negative delay, so that no exchange holds it again. */
@@ -29,7 +28,7 @@ public final class Delay {
             try {
                 return Long.parseLong(text.toString());
             } catch (NumberFormatException e) {
-                return 0;
+                return text.toString().matches("\\+?[0-9]+") ? Long.MAX_VALUE : 0;
             }
         }
         return value instanceof Number number ? number.longValue() : 0;
