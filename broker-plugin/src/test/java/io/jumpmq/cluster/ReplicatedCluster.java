@@ -407,8 +407,10 @@ final class ReplicatedCluster {
         publisher.close();
     }
 
+    /** A transient message is on no disk, and in an elastic queue the last message may pass it. */
     private boolean isEmpty(QueueHistory queue) {
-        return nodes().stream().allMatch(node -> flushed(queue, node).isEmpty());
+        return queue.owed.stream().noneMatch(queue::isTransient)
+                && nodes().stream().allMatch(node -> flushed(queue, node).isEmpty());
     }
 
     String describe() {
