@@ -16,6 +16,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.management.api.DelayLog;
 import io.jumpmq.management.api.ElasticLog;
 import io.jumpmq.management.api.ReplicationLog;
 import io.jumpmq.management.metrics.AlarmLog;
@@ -92,6 +93,7 @@ final class RunningBroker implements AutoCloseable {
         this.alarms = new AlarmLog(node);
         node.broker().listen(new ReplicationLog(node));
         node.broker().queues().reportTo(ElasticLog::log);
+        node.broker().queues().reportRetriesTo(DelayLog::retrying);
         this.pluginsDirectory = settings.pluginsDirectory;
         this.authenticator = settings.authenticator(node.broker(), guard);
         this.server = new AmqpServer(

@@ -18,6 +18,8 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A delayed exchange in a simulated cluster of three nodes. {@code -Dseed} chooses other delays and another order of steps. */
 class DelayedMessagesTest {
@@ -60,14 +62,17 @@ class DelayedMessagesTest {
         assertThat(consume(other, "q")).isEqualTo(inDueOrder());
     }
 
-    @Test
-    void confirmedMessagesSurviveACrashOfAllNodes() throws IOException {
+    @ParameterizedTest
+    @ValueSource(ints = {0, MINUTE})
+    void confirmedMessagesSurviveACrashOfAllNodes(int downMillis) throws IOException {
         bind(other, "q", QUORUM);
         publish(third, 40, 30_000);
 
         cluster.nodes().forEach(ClusteredNode::crash);
+        cluster.run(downMillis);
         for (ClusteredNode node : cluster.nodes()) {
             node.start(null);
+            cluster.run(random.nextInt(1 << random.nextInt(14)));
         }
         await("a start", () -> cluster.nodes().stream().allMatch(ClusteredNode::hasBegun));
 
@@ -90,9 +95,12 @@ class DelayedMessagesTest {
         bind(other, "up", Map.of());
         bind(third, "down", Map.of());
         publish(leader, 40, 10_000);
+        List<String> reported = new ArrayList<>();
+        leader.broker().broker().queues().reportRetriesTo((exchange, queue) -> reported.add(queue));
         third.crash();
 
         assertThat(consume(other, "up")).isEqualTo(inDueOrder());
+        assertThat(reported).containsExactly("down");
         assertThat(holding(leader).port().figures().ready()).isEqualTo(40);
         third.start(null);
         await("a start", third::hasBegun);
@@ -185,6 +193,8 @@ class DelayedMessagesTest {
             consumer.listen();
             return bodies.size() >= due.size();
         });
+        cluster.run(5_000); // For duplicates.
+        consumer.listen();
         return bodies;
     }
 }

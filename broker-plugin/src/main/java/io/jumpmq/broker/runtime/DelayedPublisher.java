@@ -18,6 +18,8 @@ import java.util.stream.IntStream;
 
 /** Routes the due messages of a holding queue through its delayed exchange. On the queue's loop. */
 final class DelayedPublisher implements DelayOutput {
+    private static final long REPORT_INTERVAL_MILLIS = 60_000;
+
     private final QueueContext context;
     private final QueueRecord queue;
     private final Loop loop;
@@ -27,6 +29,8 @@ final class DelayedPublisher implements DelayOutput {
 
     /** The destinations that have failed since the last retry. A later message must not overtake the failed one there. */
     private final Set<QueuePort> failed = new HashSet<>();
+
+    private long quietUntilMillis = Long.MIN_VALUE;
 
     DelayedPublisher(QueueContext context, QueueRecord queue, Loop loop, QueueMailbox mailbox, Forwarder forwarder) {
         this.context = context;
@@ -94,6 +98,10 @@ final class DelayedPublisher implements DelayOutput {
         @Override
         public void failedAt(QueuePort target) {
             failed.add(target);
+            if (loop.nowMillis() >= quietUntilMillis) {
+                quietUntilMillis = loop.nowMillis() + REPORT_INTERVAL_MILLIS;
+                context.queues().reportRetry(exchange, target.name());
+            }
         }
 
         @Override

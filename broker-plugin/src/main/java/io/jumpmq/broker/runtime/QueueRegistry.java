@@ -41,6 +41,7 @@ public final class QueueRegistry {
     private volatile int defaultDeliveryLimit = Integer.MAX_VALUE;
     private volatile ConsumerExit consumerExit = ConsumerExit.LEFT;
     private volatile BiConsumer<QueueRecord, ElasticEvent> elasticEvents = (queue, event) -> {};
+    private volatile BiConsumer<ExchangeRecord, String> delayedRetries = (exchange, destination) -> {};
 
     /** A registry without queues. */
     public QueueRegistry(
@@ -211,6 +212,15 @@ public final class QueueRegistry {
 
     void report(QueueRecord queue, ElasticEvent event) {
         elasticEvents.accept(queue, event);
+    }
+
+    /** Sets the receiver of delayed exchanges that must retry a queue, with that queue's name. It runs on a queue's loop. */
+    public void reportRetriesTo(BiConsumer<ExchangeRecord, String> receiver) {
+        delayedRetries = receiver;
+    }
+
+    void reportRetry(ExchangeRecord exchange, String destination) {
+        delayedRetries.accept(exchange, destination);
     }
 
     /** Writes every persistent message at once, without waiting for a quick acknowledgement. Before clients connect. */
