@@ -24,6 +24,11 @@ public interface Routers {
      */
     record Figures(Map<RouterState.Health, Integer> routers, int backlog, Map<String, Long> counters) {}
 
+    /** Whether this process is a router, and not a node. */
+    default boolean isRouter() {
+        return false;
+    }
+
     /** All routers by name. It asks the nodes, and never fails. */
     default CompletableFuture<List<RouterState>> list() {
         return CompletableFuture.completedFuture(List.of());

@@ -98,6 +98,7 @@ class ElasticApiTest {
         assertThat(api.get("queues/%2f/" + queue).json().path("elastic").asBoolean())
                 .isTrue();
         await().until(() -> metric("largest_backlog_messages") == 4);
+        await().until(() -> metric("ready_messages") == 4);
     }
 
     @Test

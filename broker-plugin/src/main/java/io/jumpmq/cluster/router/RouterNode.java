@@ -231,6 +231,11 @@ public final class RouterNode implements Routers, AutoCloseable {
     }
 
     @Override
+    public boolean isRouter() {
+        return true;
+    }
+
+    @Override
     public Congestion congestion() {
         if (log.isCutOff()) {
             return Congestion.CUT_OFF;

@@ -1,5 +1,6 @@
 package io.jumpmq.management.metrics;
 
+import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.queue.LinkFigures;
@@ -14,20 +15,18 @@ final class ClusterMetrics {
     private final Cluster cluster;
     private final QueuePlacement placement;
     private final Availability availability;
+    private final Broker broker;
 
     ClusterMetrics(Node node) {
         this.placement = node.broker().queues().placement();
         this.cluster = node.cluster();
         this.availability = node.availability();
+        this.broker = node.broker();
     }
 
     void addTo(MetricFamilies families) {
         List<MemberState> members = cluster.members();
-        families.gauge("cluster_members", "Cluster nodes", members.size());
-        families.gauge(
-                "cluster_reachable_members",
-                "Cluster nodes reachable from this node, including itself",
-                members.stream().filter(MemberState::isReachable).count());
+        addNodes(families, members.stream().filter(this::isNode).toList());
         families.gauge("cluster_quorum", "1 while this node has quorum", cluster.hasQuorum() ? 1 : 0);
         families.gauge(
                 "cluster_drained", "1 while this node is drained for maintenance", availability.isDrained() ? 1 : 0);
@@ -52,6 +51,27 @@ final class ClusterMetrics {
                         member.member().name(),
                         placement.link(member.member().id()));
             }
+        }
+    }
+
+    /** A router's view of the cluster includes the router. */
+    private boolean isNode(MemberState state) {
+        return !broker.routers().isRouter() || !state.member().id().equals(cluster.self());
+    }
+
+    private static void addNodes(MetricFamilies families, List<MemberState> nodes) {
+        families.gauge("cluster_members", "Cluster nodes", nodes.size());
+        families.gauge(
+                "cluster_reachable_members",
+                "Cluster nodes reachable from this node, including itself",
+                nodes.stream().filter(MemberState::isReachable).count());
+        for (MemberState node : nodes) {
+            families.gauge(
+                    "cluster_member_reachable",
+                    "1 while this node or router can reach a cluster node",
+                    node.isReachable() ? 1 : 0,
+                    "member",
+                    node.member().name());
         }
     }
 

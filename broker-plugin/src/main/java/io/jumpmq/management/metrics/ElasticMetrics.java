@@ -50,6 +50,11 @@ final class ElasticMetrics {
                 figures.longestWaitMillis(node.clock().nowMillis()) / 1000.0,
                 labels);
         families.gauge(
+                "elastic_ready_messages",
+                "Messages ready to be delivered, with or without members",
+                queue.port().figures().ready(),
+                labels);
+        families.gauge(
                 "elastic_largest_backlog_messages",
                 "Ready messages of the member that has the most",
                 figures.largestBacklog(),
