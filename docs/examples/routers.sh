@@ -1,6 +1,7 @@
 #!/bin/sh
 # Three nodes and five routers under load: an awaited weight change, a router that is cut off and a node that dies.
 # Fails if a confirmed message is missing, or if a key is not where 'ring locate' says. Needs curl.
+# If $PROMETHEUS names that program, it also checks the dashboard and the alert rules, which needs Python 3.
 . "$(dirname "$0")/nodes.sh"
 
 routers="4 5 6 7 8"
@@ -41,7 +42,7 @@ timed out waiting for $what"
 start() {
     kind=$1 number=$2 at=$((base + 10 * $2))
     shift 2
-    "$jumpmq" "$kind" --host 127.0.0.1 --port "$at" --management-port $((at + 1)) --prometheus-port none \
+    "$jumpmq" "$kind" --host 127.0.0.1 --port "$at" --management-port $((at + 1)) --prometheus-port $((at + 2)) \
         --cluster-port $((at + 3)) --cluster-secret-file "$folder/secret" "$@" >"$folder/n$number.log" 2>&1 &
     echo $! >"$folder/n$number.pid"
 }
@@ -78,6 +79,19 @@ take() {
     done
 }
 
+# monitor configure|healthy|degraded [ARGUMENT…]
+monitor() {
+    [ -z "${PROMETHEUS:-}" ] || python3 "$(dirname "$0")/../../broker-plugin/src/test/prometheus/check.py" "$@"
+}
+
+# It scrapes the nodes and the first router.
+start_prometheus() {
+    monitor configure "$folder" $((base + 12)) $((base + 22)) $((base + 32)) $((base + 42))
+    "$PROMETHEUS" --config.file "$folder/prometheus.yml" --storage.tsdb.path "$folder/prometheus" \
+        --web.listen-address "127.0.0.1:$base" >"$folder/prometheus.log" 2>&1 &
+    echo $! >"$folder/prometheus.pid"
+}
+
 say "Three nodes and five routers"
 start server 1 --node-name n1 --data-dir "$folder/n1"
 ready 1
@@ -86,24 +100,28 @@ for number in 2 3; do start server "$number" --node-name "n$number" --data-dir "
 for number in $routers; do start router "$number" --node-name "r$number" --region "site$((number % 2))" --join "$contact"; done
 # shellcheck disable=SC2086
 ready 2 3 $routers
+[ -z "${PROMETHEUS:-}" ] || start_prometheus
 on 1 router list
 
-say "A ring of four quorum queues, declared through a router, and load through each router"
+say "A ring of four quorum queues and an elastic queue, declared through a router, and load through each router"
 api 4 exchanges/%2F/orders -X PUT -d '{"type":"x-consistent-hash","durable":true}'
 for queue in $queues; do
     api 4 "queues/%2F/$queue" -X PUT -d '{"durable":true,"arguments":{"x-queue-type":"quorum","x-queue-leader-locator":"balanced"}}'
     api 4 "bindings/%2F/e/orders/q/$queue" -d '{"routing_key":"10"}' >/dev/null
 done
+api 4 queues/%2F/tasks -X PUT -d '{"durable":true,"arguments":{"x-queue-type":"quorum","x-elastic":true}}'
 for number in $routers; do
-    "$jumpmq" perf -h "amqp://guest:guest@127.0.0.1:$((base + 10 * number))" -p -e orders -K -x 1 -y 0 -c 100 \
-        -f persistent -r 20 >"$folder/load$number.log" 2>&1 &
+    "$jumpmq" perf -h "amqp://guest:guest@127.0.0.1:$((base + 10 * number))" -p -e orders -K -x 1 -c 100 \
+        -f persistent -r 20 -y $((number < 6)) -u tasks >"$folder/load$number.log" 2>&1 &
     echo $! >"$folder/load$number.pid"
 done
 all_confirming
+api 4 exchanges/%2F/amq.default/publish -d '{"routing_key":"tasks","properties":{},"payload":"task","payload_encoding":"string"}' >/dev/null
 
 say "Another weight, awaited on all routers"
 on 1 ring set orders q1=20 --yes --await-routers all
 all_confirming
+monitor healthy "$base"
 take "$folder/before" # These may lie where the old ring put them.
 
 say "Router r8 is cut off and node n3 dies"
@@ -112,6 +130,7 @@ trap 'kill -CONT "$(cat "$folder/n8.pid")"; cleanup' EXIT
 end 3 KILL
 wait_for "r8 to be seen as down" seen_as r8 down
 on 1 router list
+monitor degraded "$base"
 
 say "The router recovers by itself"
 kill -CONT "$(cat "$folder/n8.pid")"

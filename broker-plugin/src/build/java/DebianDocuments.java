@@ -35,6 +35,7 @@ final class DebianDocuments {
             write(share.resolve("man/man1/" + page.getFileName() + ".gz"), gzip(Files.readAllBytes(page)));
         }
         copy(dist.resolve("manuals/completion"), share.resolve("bash-completion/completions"));
+        copy(Path.of("src/main/grafana"), share.resolve("jumpmq/grafana"));
         copy(dist.resolve("notices"), documents);
         write(documents.resolve("copyright"), Files.readAllBytes(SOURCES.resolve("copyright")));
         write(documents.resolve("examples/jumpmq.conf"), Files.readAllBytes(Path.of("../docs/jumpmq.conf")));

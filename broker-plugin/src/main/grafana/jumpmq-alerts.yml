@@ -1,9 +1,63 @@
-# Alert rules for Prometheus. Thresholds are where we would begin; yours may differ.
+# Alert rules for Prometheus. Adjust the thresholds to your workload.
+# They take one job to be one cluster, with its routers. A node without quorum and a router that is cut off see the rest
+# of the cluster as down, so rules about the whole cluster ignore their view: "unless jumpmq_cluster_quorum == 0".
 groups:
+  - name: jumpmq-cluster
+    rules:
+      - alert: JumpMqTargetDown
+        # Matches JumpMQ in a job of any name, for a day after its last scrape.
+        expr: up == 0 and on (job, instance) last_over_time(jumpmq_cluster_members[1d])
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}"
+          description: "The process is down, or its metrics port is unreachable. Check its log."
+      - alert: JumpMqNodeUnreachable
+        expr: min by (job, member) (jumpmq_cluster_member_reachable unless on (job, instance) jumpmq_cluster_quorum == 0) == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.member }} is unreachable"
+          description: "Its classic queues are down. Start it or repair the network; 'jumpmq cluster status' shows each node's state."
+      - alert: JumpMqNoQuorum
+        expr: jumpmq_cluster_quorum == 0 unless on (job, instance) jumpmq_router_cut_off == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Node {{ $labels.instance }} has no quorum"
+          description: "It cannot declare anything, and its queues cannot fail over. Start a majority of the nodes, or repair the network."
+      - alert: JumpMqCatalogStopped
+        expr: jumpmq_cluster_alarms > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Node {{ $labels.instance }} has stopped following the cluster's log"
+          description: "'jumpmq cluster status' and the node's log give the cause."
+      - alert: JumpMqCatalogLags
+        # Targets are scraped at different times, so this compares with the index of a minute ago.
+        expr: jumpmq_cluster_applied_index < on (job) group_left max by (job) (min_over_time(jumpmq_cluster_applied_index[1m]))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} lacks catalog changes that are over a minute old"
+          description: "It uses outdated users, permissions and bindings. 'jumpmq cluster status' and 'jumpmq router list' show the lag."
+      - alert: JumpMqNodeLeftDrained
+        expr: jumpmq_cluster_drained == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.instance }} has been drained for an hour"
+          description: "It serves no clients. Run 'jumpmq ctl revive' on it when the maintenance is over."
   - name: jumpmq-rings
     rules:
       - alert: JumpMqRingKeysDown
-        expr: max by (job, vhost, exchange) (jumpmq_ring_down_ratio) > 0
+        expr: max by (job, vhost, exchange) (jumpmq_ring_down_ratio unless on (job, instance) jumpmq_cluster_quorum == 0) > 0
         for: 1m
         labels:
           severity: critical
@@ -11,14 +65,14 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the keys of exchange {{ $labels.exchange }} in {{ $labels.vhost }} go to queues that are down"
           description: "Their messages are nacked, or dropped if published without confirms. 'jumpmq ring show {{ $labels.exchange }}' names the queues: start their node, or set their weights to 0."
       - alert: JumpMqRingIsEmpty
-        expr: increase(jumpmq_ring_unroutable_total[5m]) > 0
+        expr: sum by (job, vhost, exchange) (increase(jumpmq_ring_unroutable_total[5m])) > 0
         labels:
           severity: critical
         annotations:
           summary: "Exchange {{ $labels.exchange }} in {{ $labels.vhost }} gets messages and nothing is bound to it"
           description: "They are dropped, or returned where they are mandatory. Bind a queue, or give it an alternate exchange."
       - alert: JumpMqKeysSpreadUnevenly
-        expr: jumpmq_ring_chi_squared_p_value < 0.000001
+        expr: min by (job, vhost, exchange) (jumpmq_ring_chi_squared_p_value) < 0.000001
         for: 10m
         labels:
           severity: warning
@@ -26,7 +80,12 @@ groups:
           summary: "Keys of exchange {{ $labels.exchange }} in {{ $labels.vhost }} are not distributed according to the weights"
           description: "p = {{ $value }}. See 'jumpmq ring show {{ $labels.exchange }} --observed'; with algorithm rabbitmq this is expected beyond a million keys."
       - alert: JumpMqHotKey
-        expr: jumpmq_ring_hottest_key_ratio > 0.25
+        # Each node and router reports its own share, so this weights them by their traffic.
+        expr: |
+          sum by (job, vhost, exchange) (
+              jumpmq_ring_hottest_key_ratio * on (job, instance, vhost, exchange)
+                sum by (job, instance, vhost, exchange) (rate(jumpmq_ring_routed_total[5m])))
+            / sum by (job, vhost, exchange) (rate(jumpmq_ring_routed_total[5m])) > 0.25
         for: 10m
         labels:
           severity: warning
@@ -35,9 +94,9 @@ groups:
           description: "All of them go to one queue; more queues will not help. 'jumpmq ring show {{ $labels.exchange }} --observed' names it."
       - alert: JumpMqQueueGetsMoreThanItsShare
         expr: |
-          sum by (instance, vhost, exchange, destination) (rate(jumpmq_ring_routed_total[15m]))
-            / ignoring (destination) group_left sum by (instance, vhost, exchange) (rate(jumpmq_ring_routed_total[15m]))
-            > 2 * max by (instance, vhost, exchange, destination) (jumpmq_ring_expected_ratio)
+          sum by (job, vhost, exchange, destination) (rate(jumpmq_ring_routed_total[15m]))
+            / ignoring (destination) group_left sum by (job, vhost, exchange) (rate(jumpmq_ring_routed_total[15m]))
+            > 2 * max by (job, vhost, exchange, destination) (jumpmq_ring_expected_ratio)
         for: 15m
         labels:
           severity: warning
@@ -45,7 +104,7 @@ groups:
           summary: "{{ $labels.destination }} gets more than twice its share of the messages of exchange {{ $labels.exchange }}"
           description: "Look for hot keys, or give it less weight: 'jumpmq ring preview' shows which keys would move."
       - alert: JumpMqRingMoved
-        expr: jumpmq_ring_last_change_moved_ratio > 0.5 and time() - jumpmq_ring_last_change_timestamp_seconds < 300
+        expr: max by (job, vhost, exchange) (jumpmq_ring_last_change_moved_ratio > 0.5 and time() - jumpmq_ring_last_change_timestamp_seconds < 300)
         labels:
           severity: info
         annotations:
@@ -53,6 +112,22 @@ groups:
           description: "'jumpmq ring history {{ $labels.exchange }}' shows the change."
   - name: jumpmq-elastic-queues
     rules:
+      - alert: JumpMqElasticQueueHasNoMembers
+        expr: max by (job, vhost, queue) (jumpmq_elastic_ready_messages > 0 and jumpmq_elastic_members == 0)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has {{ $value | humanize }} ready messages and no members"
+          description: "Start its consumers."
+      - alert: JumpMqMembersFlap
+        expr: sum by (job, vhost, queue) (changes(jumpmq_elastic_buckets_moved_total[10m])) > 2
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Keys of queue {{ $labels.queue }} in {{ $labels.vhost }} have kept moving for half an hour"
+          description: "A consumer may be restarting in a loop. The log category elastic names the cause of each move."
       - alert: JumpMqHandOverWaits
         expr: max by (job, vhost, queue) (jumpmq_elastic_longest_wait_seconds) > 120
         labels:
@@ -79,7 +154,9 @@ groups:
   - name: jumpmq-replication
     rules:
       - alert: JumpMqQuorumQueuesDown
-        expr: max by (job) (jumpmq_replication_leaderless_queues) > 0 or max by (job) (jumpmq_replication_below_minimum_queues) > 0
+        expr: |
+          max by (job) (jumpmq_replication_leaderless_queues unless on (job, instance) jumpmq_cluster_quorum == 0) > 0
+            or max by (job) (jumpmq_replication_below_minimum_queues unless on (job, instance) jumpmq_cluster_quorum == 0) > 0
         for: 1m
         labels:
           severity: critical
@@ -87,7 +164,7 @@ groups:
           summary: "{{ $value }} quorum queues have no leader, or too few replicas in sync"
           description: "They confirm nothing. 'jumpmq ctl list_queues --offline name members in_sync' names them: start a node that is in sync."
       - alert: JumpMqQueuesUnderReplicated
-        expr: max by (job) (jumpmq_replication_under_replicated_queues) > 0
+        expr: max by (job) (jumpmq_replication_under_replicated_queues unless on (job, instance) jumpmq_cluster_quorum == 0) > 0
         for: 15m
         labels:
           severity: warning
@@ -140,9 +217,18 @@ groups:
           severity: critical
         annotations:
           summary: "The disk of {{ $labels.instance }} has failed, so no messages are confirmed"
-          description: "Confirmed messages are on the disk. Restart the node once the disk is repaired. 'jumpmq server' exits on this failure, so also alert on 'up'."
+          description: "Confirmed messages are on the disk. Restart the node once the disk is repaired. 'jumpmq server' exits on this failure, which raises JumpMqTargetDown."
+      - alert: JumpMqDamagedMessages
+        # A quorum queue has time to restore them from another replica.
+        expr: jumpmq_store_damaged_messages > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot read {{ $value }} stored messages"
+          description: "Its disk may be failing. The node's log names the files; see 'jumpmq store check'."
       - alert: JumpMqFlushesAreSlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(jumpmq_store_flush_seconds_bucket[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(jumpmq_store_flush_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels:
           severity: warning
@@ -157,6 +243,8 @@ groups:
         annotations:
           summary: "Loop {{ $labels.loop }} of {{ $labels.instance }} takes a whole processor"
           description: "Its queues and connections cannot go faster. Spread the load over more queues and connections, or give the node more processors."
+  - name: jumpmq-routers
+    rules:
       - alert: JumpMqRouterIsCutOff
         expr: jumpmq_router_cut_off == 1
         for: 1m
@@ -166,8 +254,7 @@ groups:
           summary: "Router {{ $labels.instance }} reaches no node with quorum, and blocks its publishers"
           description: "The router's log has the last failure. It recovers by itself once it reaches the cluster port of such a node."
       - alert: JumpMqRoutersAreDown
-        # A router that is cut off sees all others as down, so its view does not count.
-        expr: max by (job) (jumpmq_routers{state="down"} unless on (job, instance) jumpmq_router_cut_off == 1) > 0
+        expr: max by (job) (jumpmq_routers{state="down"} unless on (job, instance) jumpmq_cluster_quorum == 0) > 0
         for: 2m
         labels:
           severity: warning

@@ -1,4 +1,4 @@
-# When the alerts on replication and elastic queues fire. Run with: promtool test rules jumpmq-alerts-test.yml
+# When the alerts fire. Run with: promtool test rules jumpmq-alerts-test.yml
 rule_files:
   - ../../main/grafana/jumpmq-alerts.yml
 tests:
@@ -75,6 +75,14 @@ tests:
     input_series:
       - series: jumpmq_router_cut_off{job="mq", instance="r1"}
         values: 1x10
+      - series: jumpmq_cluster_quorum{job="mq", instance="r1"}
+        values: 0x10
+      - series: jumpmq_ring_down_ratio{job="mq", instance="r1", vhost="/", exchange="e"}
+        values: 1x10
+      - series: jumpmq_replication_leaderless_queues{job="mq", instance="r1"}
+        values: 5x10
+      - series: jumpmq_replication_below_minimum_queues{job="mq", instance="r1"}
+        values: 5x10
       - series: jumpmq_routers{job="mq", instance="r1", state="down"}
         values: 4x10
       - series: jumpmq_routers{job="mq", instance="n1", state="down"}
@@ -99,3 +107,91 @@ tests:
       - expr: *firing
         eval_time: 5m
         exp_samples: [{labels: '{alertname="JumpMqHandOverWaits"}', value: 1}]
+  - name: a partitioned node is reported, and its view of the others is not
+    interval: 1m
+    input_series:
+      - series: jumpmq_cluster_quorum{job="mq", instance="n3"}
+        values: 0x5
+      - series: jumpmq_cluster_member_reachable{job="mq", instance="n3", member="n1"}
+        values: 0x5
+      - series: jumpmq_cluster_member_reachable{job="mq", instance="n1", member="n3"}
+        values: 0x5
+      - series: jumpmq_cluster_member_reachable{job="mq", instance="n2", member="n3"}
+        values: 0x5
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="JumpMqNoQuorum"}', value: 1}
+          - {labels: '{alertname="JumpMqNodeUnreachable"}', value: 1}
+  - name: only a target that was JumpMQ is reported as down
+    interval: 1m
+    input_series:
+      - series: up{job="mq", instance="n1"}
+        values: 1 0x60
+      - series: jumpmq_cluster_members{job="mq", instance="n1"}
+        values: 1 stale
+      - series: up{job="mq", instance="other"}
+        values: 1 0x60
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+      - expr: *firing
+        eval_time: 60m
+        exp_samples: [{labels: '{alertname="JumpMqTargetDown"}', value: 1}]
+  - name: a later scrape is no catalog lag, and a stuck index is
+    interval: 1m
+    input_series:
+      - series: jumpmq_cluster_applied_index{job="mq", instance="n1"}
+        values: 100+100x20
+      - series: jumpmq_cluster_applied_index{job="mq", instance="n2"}
+        values: 50+100x20
+      - series: jumpmq_cluster_applied_index{job="mq", instance="r1"}
+        values: 50+100x10 1050x9
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+      - expr: *firing
+        eval_time: 18m
+        exp_samples: [{labels: '{alertname="JumpMqCatalogLags"}', value: 1}]
+  - name: a key that is hot on a quiet router is not hot in the cluster
+    interval: 1m
+    input_series:
+      - series: jumpmq_ring_hottest_key_ratio{job="mq", instance="r1", vhost="/", exchange="e"}
+        values: 1x40
+      - series: jumpmq_ring_routed_total{job="mq", instance="r1", vhost="/", exchange="e", destination="q"}
+        values: 0+60x40
+      - series: jumpmq_ring_hottest_key_ratio{job="mq", instance="n1", vhost="/", exchange="e"}
+        values: 0x20 0.5x19
+      - series: jumpmq_ring_routed_total{job="mq", instance="n1", vhost="/", exchange="e", destination="q"}
+        values: 0+6000x40
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+      - expr: *firing
+        eval_time: 35m
+        exp_samples: [{labels: '{alertname="JumpMqHotKey"}', value: 1}]
+  - name: an elastic queue may lack members while it is empty
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_members{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 0x20
+      - series: jumpmq_elastic_ready_messages{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 0x10 7x9
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+      - expr: *firing
+        eval_time: 17m
+        exp_samples: [{labels: '{alertname="JumpMqElasticQueueHasNoMembers"}', value: 1}]
+  - name: a rolling restart of members is silent, and a restart loop is not
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_buckets_moved_total{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 0+100x15 1500x29 1600+100x40
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 45m
+      - expr: *firing
+        eval_time: 85m
+        exp_samples: [{labels: '{alertname="JumpMqMembersFlap"}', value: 1}]
