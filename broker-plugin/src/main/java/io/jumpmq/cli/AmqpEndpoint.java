@@ -16,23 +16,20 @@ import java.util.concurrent.TimeoutException;
 final class AmqpEndpoint {
     static final String DEFAULT_URI = "amqp://guest:guest@localhost:5672";
 
-    /** For the TCP connection and for the handshake, unless the URI sets {@code connection_timeout}. */
-    private static final int TIMEOUT_MILLIS = 20_000;
-
     private final ConnectionFactory factory = new ConnectionFactory();
     private final String address;
 
     AmqpEndpoint(String uri) {
         address = uri.replaceFirst("//.*@", "//");
         factory.setAutomaticRecoveryEnabled(false);
-        factory.setConnectionTimeout(TIMEOUT_MILLIS);
+        factory.setConnectionTimeout(HandshakeTimeout.DEFAULT_MILLIS);
         try {
             factory.setUri(uri);
         } catch (URISyntaxException | GeneralSecurityException | RuntimeException e) {
             throw new UsageException("--uri must be an AMQP URI such as " + DEFAULT_URI);
         }
         int timeout = factory.getConnectionTimeout();
-        factory.setHandshakeTimeout(timeout > 0 ? timeout : TIMEOUT_MILLIS);
+        factory.setHandshakeTimeout(timeout > 0 ? timeout : HandshakeTimeout.DEFAULT_MILLIS);
     }
 
     /** Opens a connection with this client-provided name. */
@@ -51,9 +48,7 @@ final class AmqpEndpoint {
     }
 
     private RefusedException handshakeTimeout() {
-        return new RefusedException("cannot connect to " + address
-                + ": timed out before the AMQP handshake completed; check that this is a reachable AMQP port and that"
-                + " the machine is not overloaded");
+        return new RefusedException("cannot connect to " + address + ": " + HandshakeTimeout.EXPLANATION);
     }
 
     /** The error to report when connecting to the broker, or a later request, has failed. */

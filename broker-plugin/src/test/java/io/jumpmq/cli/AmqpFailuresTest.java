@@ -3,6 +3,7 @@ package io.jumpmq.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.cli.perf.PerfCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The commands that use the AMQP client report its failures in one line, without the password. */
+/** The commands that connect over AMQP report failures in one line, without the password. */
 class AmqpFailuresTest {
     private static final String PASSWORD = "s3cret";
     private static final String UNIFORMITY = "uniformity --exchange x --queues a=1,b=1 --analyze";
@@ -68,7 +69,7 @@ class AmqpFailuresTest {
             public void close() {}
         };
         DemoCommand demo = new DemoCommand(console, () -> unresponsive, uri(refusing.getLocalPort()));
-        return JumpMqCommand.run(console, List.of(demo), line.split(" "));
+        return JumpMqCommand.run(console, List.of(demo, new PerfCommand(console)), line.split(" "));
     }
 
     private void assertFails(String line, int code, String text) {
@@ -82,12 +83,19 @@ class AmqpFailuresTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"demo", UNIFORMITY})
+    @ValueSource(strings = {"demo", UNIFORMITY, "perf", "perf --amqp10 --predeclared"})
     void handshakeTimeout(String command) {
         assertFails(
                 command + " --uri " + silentUri(),
                 JumpMqCommand.REFUSED,
                 "timed out before the AMQP handshake completed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"demo", UNIFORMITY, "perf"})
+    void invalidTimeout(String command) {
+        String uri = uri(refusing.getLocalPort()) + "?connection_timeout=soon";
+        assertFails(command + " --uri " + uri, JumpMqCommand.USAGE, "--uri");
     }
 
     @ParameterizedTest

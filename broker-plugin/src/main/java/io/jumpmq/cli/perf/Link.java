@@ -32,14 +32,11 @@ final class Link implements Closeable {
      * @throws IOException when there is nobody, or the broker turns us away; the message says why
      */
     static Link open(Target target) throws IOException {
-        Link link = new Link(new Wire(target));
-        try {
+        return Wire.open(target, wire -> {
+            Link link = new Link(wire);
             link.shakeHands(target);
             return link;
-        } catch (IOException | RuntimeException e) {
-            link.close();
-            throw e;
-        }
+        });
     }
 
     private void shakeHands(Target target) throws IOException {

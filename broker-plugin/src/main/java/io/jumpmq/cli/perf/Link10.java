@@ -44,14 +44,11 @@ final class Link10 implements Closeable {
      * @throws IOException when there is nobody, or the broker turns us away; the message says why
      */
     static Link10 open(io.jumpmq.cli.perf.Target target) throws IOException {
-        Link10 link = new Link10(new Wire(target));
-        try {
+        return Wire.open(target, wire -> {
+            Link10 link = new Link10(wire);
             link.shakeHands(target);
             return link;
-        } catch (IOException | RuntimeException e) {
-            link.close();
-            throw e;
-        }
+        });
     }
 
     private void shakeHands(io.jumpmq.cli.perf.Target target) throws IOException {

@@ -1,14 +1,19 @@
 package io.jumpmq.cli.perf;
 
+import io.jumpmq.cli.HandshakeTimeout;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** A blocking socket: a thread may write while another reads. */
 final class Wire implements Closeable {
@@ -19,15 +24,47 @@ final class Wire implements Closeable {
 
     private final SocketChannel socket;
 
-    /** Connects. */
-    Wire(Target target) throws IOException {
-        socket = SocketChannel.open();
+    private Wire(SocketChannel socket) {
+        this.socket = socket;
+    }
+
+    /** A protocol's first steps on a new socket. */
+    interface Handshake<L> {
+        L perform(Wire wire) throws IOException;
+    }
+
+    /** Connects and performs the handshake within the target's timeout. Closes the socket if either fails. */
+    static <L> L open(Target target, Handshake<L> handshake) throws IOException {
+        Wire wire = new Wire(SocketChannel.open());
+        AtomicBoolean pending = new AtomicBoolean(true);
+        // A blocking channel has no timeouts, but closing it ends the call that waits.
+        CompletableFuture.delayedExecutor(target.handshakeMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+                .execute(() -> {
+                    if (pending.getAndSet(false)) {
+                        wire.abort();
+                    }
+                });
         try {
-            socket.connect(new InetSocketAddress(target.host(), target.port()));
-            socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+            wire.socket.connect(new InetSocketAddress(target.host(), target.port()));
+            wire.socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+            L link = handshake.perform(wire);
+            if (pending.getAndSet(false)) {
+                return link;
+            }
         } catch (IOException | RuntimeException e) {
-            socket.close();
-            throw e;
+            if (pending.getAndSet(false)) {
+                wire.close();
+                throw e;
+            }
+        }
+        throw new SocketTimeoutException(HandshakeTimeout.EXPLANATION);
+    }
+
+    private void abort() {
+        try {
+            close();
+        } catch (IOException e) {
+            // The caller of open reports the timeout.
         }
     }
 
