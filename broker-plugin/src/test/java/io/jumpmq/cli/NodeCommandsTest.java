@@ -103,6 +103,15 @@ class NodeCommandsTest {
                 .statusCode();
     }
 
+    @Test
+    void theLimitsOfAllVirtualHostsAreListed() {
+        ok("add_vhost", "other");
+        ok("set_vhost_limits", "{\"max-connections\":3}");
+        ok("set_vhost_limits", "-p", "other", "{\"max-queues\":10}");
+        assertThat(ok("list_vhost_limits", "--global", "-q").lines())
+                .containsExactlyInAnyOrder("vhost\tlimits", "/\t{\"max-connections\":3}", "other\t{\"max-queues\":10}");
+    }
+
     // Stopping and starting.
 
     @Test

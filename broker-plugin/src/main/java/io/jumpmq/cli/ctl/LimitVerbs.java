@@ -15,7 +15,7 @@ final class LimitVerbs {
     static void addTo(Map<String, Verb> all) {
         all.put("set_vhost_limits", new Verb("set_vhost_limits <definition>", 1, 1, LimitVerbs::setVhostLimits));
         all.put("clear_vhost_limits", new Verb("clear_vhost_limits", 0, 0, LimitVerbs::clearVhostLimits));
-        all.put("list_vhost_limits", new Verb("list_vhost_limits", 0, 0, LimitVerbs::listVhostLimits));
+        all.put("list_vhost_limits", new Verb("list_vhost_limits [--global]", 0, 0, LimitVerbs::listVhostLimits));
         all.put(
                 "set_user_limits",
                 new Verb("set_user_limits <username> <definition>", 2, 2, LimitVerbs::setUserLimits));
@@ -45,6 +45,11 @@ final class LimitVerbs {
     }
 
     private static void listVhostLimits(CtlCommand ctl, List<String> arguments) {
+        if (ctl.global) {
+            ctl.banner("Listing limits across all vhosts ...");
+            ctl.print(Listings.VHOST_LIMITS.rows(ctl, arguments));
+            return;
+        }
         ctl.banner("Listing limits for vhost \"" + ctl.vhost + "\" ...");
         JsonNode limits = ctl.client().get(ManagementClient.path("vhost-limits", ctl.vhost));
         print(ctl, limits);

@@ -306,6 +306,13 @@ final class Listings {
             List.of("vhost", "exchange", "write", "read"),
             false);
 
+    static final Listing VHOST_LIMITS = new Listing(
+            "Listing limits across all vhosts ...",
+            (unused, arguments) -> ManagementClient.path("vhost-limits"),
+            columns("vhost", "limits=value"),
+            List.of("vhost", "limits"),
+            false);
+
     static final Listing USER_LIMITS = new Listing(
             "Listing limits for all users ...",
             (unused, arguments) -> ManagementClient.path("user-limits"),
