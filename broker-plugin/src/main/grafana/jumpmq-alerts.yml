@@ -172,7 +172,10 @@ groups:
           summary: "{{ $value }} quorum queues have fewer replicas in sync than requested"
           description: "Another failure may take them down. 'jumpmq ctl list_queues name under_replicated' names them: start or replace the missing node."
       - alert: JumpMqFollowerLags
-        expr: max by (job, follower) (jumpmq_replication_lag_seconds) > 0.25
+        # The lag of a dead follower grows forever, but confirms do not wait for it.
+        expr: |
+          max by (job, follower) (jumpmq_replication_lag_seconds unless on (job, instance, follower)
+            label_replace(jumpmq_cluster_member_reachable == 0, "follower", "$1", "member", "(.*)")) > 0.25
         for: 5m
         labels:
           severity: warning

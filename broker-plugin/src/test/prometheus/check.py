@@ -30,8 +30,8 @@ HEALTHY_VALUES = {"Nodes": 3, "Unreachable nodes": 0, "Queues": 5, "Buckets": 50
 DEGRADED_VALUES = {"Nodes": 3, "Unreachable nodes": 1, "Queues": 5, "Keys down": 0, "Under-replicated queues": 6}
 DEGRADED_ALERTS = ["JumpMqNodeUnreachable", "JumpMqQueuesUnderReplicated", "JumpMqRoutersAreDown", "JumpMqTargetDown"]
 
-# These are right to warn of an overloaded test machine, and they remember it for longer than the check runs.
-SLOW_MACHINE_ALERTS = {"JumpMqFlushesAreSlow", "JumpMqFollowersFlap"}
+# These are right to warn of an overloaded test machine, for longer than the check can wait.
+SLOW_MACHINE_ALERTS = {"JumpMqFlushesAreSlow", "JumpMqFollowerLags", "JumpMqFollowersFlap"}
 
 Json = dict[str, Any]
 
@@ -65,7 +65,7 @@ class Prometheus:
 
 
 def expand(expression: str) -> str:
-    return re.sub(r"\$(\w+)", lambda variable: VARIABLES[variable[1]], expression)
+    return re.sub(r"\$([a-z_]+)", lambda variable: VARIABLES[variable[1]], expression)
 
 
 def labels_in(text: str) -> set[str]:

@@ -37,17 +37,23 @@ tests:
       - expr: *firing
         eval_time: 16m
         exp_samples: [{labels: '{alertname="JumpMqQueuesUnderReplicated"}', value: 1}]
-  - name: only the follower that keeps lagging is named
+  - name: only the reachable follower that keeps lagging is named
     interval: 1m
     input_series:
       - series: jumpmq_replication_lag_seconds{job="mq", instance="n1", follower="n2"}
         values: 0.01 0.01 0.01 0.01 0.01 0.4 0.4
       - series: jumpmq_replication_lag_seconds{job="mq", instance="n1", follower="n3"}
         values: 0.4x6
+      - series: jumpmq_replication_lag_seconds{job="mq", instance="n1", follower="n4"}
+        values: 1+60x6
+      - series: jumpmq_cluster_member_reachable{job="mq", instance="n1", member="n4"}
+        values: 0x6
     promql_expr_test:
       - expr: count by (alertname, follower) (ALERTS{alertstate="firing"})
         eval_time: 6m
-        exp_samples: [{labels: '{alertname="JumpMqFollowerLags", follower="n3"}', value: 1}]
+        exp_samples:
+          - {labels: '{alertname="JumpMqFollowerLags", follower="n3"}', value: 1}
+          - {labels: '{alertname="JumpMqNodeUnreachable"}', value: 1}
   - name: one restart that removes many followers is no flapping
     interval: 1m
     input_series:
