@@ -8,7 +8,9 @@ import io.jumpmq.cli.ctl.CtlCommand;
 import io.jumpmq.cli.ctl.QueuesCommand;
 import io.jumpmq.cli.perf.PerfCommand;
 import java.security.Security;
-import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Supplier;
 
 /** The one entry point of the jar. */
 public final class Main {
@@ -19,7 +21,7 @@ public final class Main {
         shortenDnsCache();
         ConsoleLog.open();
         Console console = Console.ofProcess();
-        System.exit(run(console, commandsFor(console, arguments), arguments));
+        System.exit(run(console, arguments));
     }
 
     /** Nodes come back at new addresses, and the JVM would remember an old one for 30 s. It reads these once, at its first lookup. */
@@ -28,31 +30,23 @@ public final class Main {
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
     }
 
-    /** A broker would keep the classes of all other commands in memory. */
-    private static List<Object> commandsFor(Console console, String[] arguments) {
-        return switch (arguments.length == 0 ? "" : arguments[0]) {
-            case "server" -> List.of(new ServerCommand());
-            case "router" -> List.of(RouterCommand.commandLine(console));
-            default -> commands(console);
-        };
-    }
-
-    /** The commands that {@link JumpMqCommand} does not add itself. */
-    static List<Object> commands(Console console) {
-        return List.of(
-                new ServerCommand(),
-                RouterCommand.commandLine(console),
-                new ConfigCommand(console),
-                new PerfCommand(console),
-                new CtlCommand(console),
-                QueuesCommand.commandLine(console),
-                new DemoCommand(console, Main::embedded));
+    /** The commands that {@link JumpMqCommand} does not add itself, in the order of the help. A method reference would load its class at once. */
+    static Map<String, Supplier<?>> commands(Console console) {
+        Map<String, Supplier<?>> commands = new LinkedHashMap<>();
+        commands.put("server", () -> new ServerCommand());
+        commands.put("router", () -> RouterCommand.commandLine(console));
+        commands.put("config", () -> new ConfigCommand(console));
+        commands.put("perf", () -> new PerfCommand(console));
+        commands.put("ctl", () -> new CtlCommand(console));
+        commands.put("queues", () -> QueuesCommand.commandLine(console));
+        commands.put("demo", () -> new DemoCommand(console, Main::embedded));
+        return commands;
     }
 
     /** Whatever goes wrong, the process ends: the broker's threads alone would keep it, its ports and its directory. */
-    private static int run(Console console, List<Object> commands, String[] arguments) {
+    private static int run(Console console, String[] arguments) {
         try {
-            return JumpMqCommand.runProcess(console, commands, arguments);
+            return JumpMqCommand.runProcess(console, commands(console), arguments);
         } catch (Error e) {
             console.complain("internal error: " + e);
             e.printStackTrace(console.err());

@@ -5,7 +5,8 @@ import io.jumpmq.text.Suggestion;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -49,10 +50,10 @@ public final class JumpMqCommand {
     /**
      * Runs the command line of this process and returns the exit code.
      *
-     * @param more commands that are not of this package
+     * @param more commands that are not of this package, by name; each is created only if it is needed
      * @param decoded the arguments, as Java has decoded them
      */
-    public static int runProcess(Console console, List<?> more, String... decoded) {
+    public static int runProcess(Console console, Map<String, Supplier<?>> more, String... decoded) {
         try {
             return run(console, more, ProcessArguments.utf8(decoded));
         } catch (UsageException e) {
@@ -66,7 +67,7 @@ public final class JumpMqCommand {
     }
 
     /** Runs one command line and returns the exit code. */
-    public static int run(Console console, List<?> more, String... arguments) {
+    public static int run(Console console, Map<String, Supplier<?>> more, String... arguments) {
         CommandLine commandLine = commandLineFor(console, more, arguments);
         if (arguments.length == 0) {
             commandLine.usage(console.err());
@@ -83,7 +84,7 @@ public final class JumpMqCommand {
     }
 
     /** The tree of all commands. */
-    public static CommandLine commandLine(Console console, List<?> more) {
+    public static CommandLine commandLine(Console console, Map<String, Supplier<?>> more) {
         CommandLine root = new CommandLine(new JumpMqCommand())
                 .addSubcommand(new CommandLine.HelpCommand())
                 .addSubcommand(RingCommands.commandLine(console))
@@ -95,25 +96,15 @@ public final class JumpMqCommand {
         return complete(root, console, more);
     }
 
-    /** Only the command that the arguments name, if it is one of {@code more}: a server would keep the whole tree in memory. */
-    private static CommandLine commandLineFor(Console console, List<?> more, String[] arguments) {
-        for (Object command : more) {
-            if (arguments.length > 0 && nameOf(command).equals(arguments[0])) {
-                return complete(new CommandLine(new JumpMqCommand()), console, List.of(command));
-            }
-        }
-        return commandLine(console, more);
+    /** Creates only the command that the arguments name, if it is one of {@code more}: a server would keep all their classes in memory. */
+    private static CommandLine commandLineFor(Console console, Map<String, Supplier<?>> more, String[] arguments) {
+        Supplier<?> named = arguments.length == 0 ? null : more.get(arguments[0]);
+        return named == null
+                ? commandLine(console, more)
+                : complete(new CommandLine(new JumpMqCommand()), console, Map.of(arguments[0], named));
     }
 
-    private static String nameOf(Object command) {
-        Command annotation = command.getClass().getAnnotation(Command.class);
-        if (annotation != null) {
-            return annotation.name();
-        }
-        return command instanceof CommandLine built ? built.getCommandName() : ((CommandSpec) command).name();
-    }
-
-    private static CommandLine complete(CommandLine root, Console console, List<?> more) {
+    private static CommandLine complete(CommandLine root, Console console, Map<String, Supplier<?>> more) {
         CommandLine commandLine = root.setOut(
                         new PrintWriter(new OutputStreamWriter(console.out(), StandardCharsets.UTF_8)))
                 .setErr(console.err())
@@ -123,7 +114,7 @@ public final class JumpMqCommand {
                 .setExpandAtFiles(false)
                 .setParameterExceptionHandler((exception, args) -> explain(console, exception))
                 .setExecutionExceptionHandler((exception, command, parsed) -> fail(console, exception));
-        more.forEach(commandLine::addSubcommand);
+        more.forEach((name, command) -> commandLine.addSubcommand(name, command.get()));
         return commandLine;
     }
 

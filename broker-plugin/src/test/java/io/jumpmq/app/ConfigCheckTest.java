@@ -15,7 +15,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,7 +29,7 @@ class ConfigCheckTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         StringWriter err = new StringWriter();
         Console console = new Console(InputStream.nullInputStream(), out, new PrintWriter(err, true), false, false);
-        int code = JumpMqCommand.run(console, List.of(new ConfigCommand(console)), "config", "check", file.toString());
+        int code = JumpMqCommand.run(console, Main.commands(console), "config", "check", file.toString());
         return new CommandLineRun(code, out.toString(UTF_8), err.toString());
     }
 

@@ -398,7 +398,7 @@ class ExchangePluginTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         io.jumpmq.cli.Console console = new io.jumpmq.cli.Console(
                 new ByteArrayInputStream(new byte[0]), out, new PrintWriter(new StringWriter(), true), false, false);
-        int code = io.jumpmq.cli.JumpMqCommand.run(console, List.of(), line.toArray(String[]::new));
+        int code = io.jumpmq.cli.JumpMqCommand.run(console, Map.of(), line.toArray(String[]::new));
         return code + "\n" + out.toString(UTF_8);
     }
 

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.cli.Console;
 import io.jumpmq.cli.DemoCommand;
 import io.jumpmq.cli.JumpMqCommand;
-import io.jumpmq.cli.ctl.CtlCommand;
-import io.jumpmq.cli.perf.PerfCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintWriter;
@@ -17,6 +15,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -41,12 +41,10 @@ class ExitCodesTest {
         StringWriter err = new StringWriter();
         Console console = new Console(
                 new ByteArrayInputStream("{}".getBytes(UTF_8)), out, new PrintWriter(err, true), false, false);
-        List<Object> commands = List.of(
-                new ServerCommand(),
-                new ConfigCommand(console),
-                new PerfCommand(console),
-                new CtlCommand(console),
-                new DemoCommand(console, () -> {
+        Map<String, Supplier<?>> commands = Main.commands(console);
+        commands.put(
+                "demo",
+                () -> new DemoCommand(console, () -> {
                     throw new IllegalStateException("no broker is to be started here");
                 }));
         int code = JumpMqCommand.run(console, commands, arguments);
@@ -87,7 +85,7 @@ class ExitCodesTest {
                             .startsWith("jumpmq: ")
                             .hasLineCount(1)
                             .contains("did you mean '--help'?");
-                    assertThat(wrong.code()).isEqualTo(command.equals("ctl") ? 64 : 2);
+                    assertThat(wrong.code()).isEqualTo(List.of("ctl", "queues").contains(command) ? 64 : 2);
                 }));
     }
 

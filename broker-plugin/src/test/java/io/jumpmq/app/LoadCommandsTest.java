@@ -8,13 +8,14 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.jumpmq.cli.Console;
 import io.jumpmq.cli.DemoCommand;
 import io.jumpmq.cli.JumpMqCommand;
-import io.jumpmq.cli.perf.PerfCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -43,9 +44,12 @@ class LoadCommandsTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         StringWriter err = new StringWriter();
         Console console = new Console(InputStream.nullInputStream(), out, new PrintWriter(err, true), false, false);
-        List<Object> commands = List.of(new PerfCommand(console), new DemoCommand(console, () -> {
-            throw new AssertionError("somebody answers");
-        }));
+        Map<String, Supplier<?>> commands = Main.commands(console);
+        commands.put(
+                "demo",
+                () -> new DemoCommand(console, () -> {
+                    throw new AssertionError("somebody answers");
+                }));
         int code = JumpMqCommand.run(console, commands, arguments);
         return new Result(code, out.toString(UTF_8), err.toString());
     }

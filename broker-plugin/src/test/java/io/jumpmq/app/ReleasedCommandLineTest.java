@@ -8,8 +8,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.Writer;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -40,13 +38,7 @@ class ReleasedCommandLineTest {
                 new PrintWriter(Writer.nullWriter()),
                 false,
                 false);
-        CommandSpec probe = CommandSpec.create().name("probe");
-        List<Object> commands = new ArrayList<>(Main.commands(console));
-        commands.add(probe);
-        JumpMqCommand.run(console, commands, "--version");
-        CommandSpec root = probe.parent();
-        root.removeSubcommand("probe");
-        return root;
+        return JumpMqCommand.commandLine(console, Main.commands(console)).getCommandSpec();
     }
 
     private static void add(ReleasedList commands, String name, CommandSpec command) {

@@ -13,7 +13,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -69,7 +69,8 @@ class AmqpFailuresTest {
             public void close() {}
         };
         DemoCommand demo = new DemoCommand(console, () -> unresponsive, uri(refusing.getLocalPort()));
-        return JumpMqCommand.run(console, List.of(demo, new PerfCommand(console)), line.split(" "));
+        return JumpMqCommand.run(
+                console, Map.of("demo", () -> demo, "perf", () -> new PerfCommand(console)), line.split(" "));
     }
 
     private void assertFails(String line, int code, String text) {

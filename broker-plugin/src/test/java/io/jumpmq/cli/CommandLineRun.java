@@ -8,7 +8,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.List;
+import java.util.Map;
 
 /** One command run in this process: what it was given, printed and exited with. */
 public record CommandLineRun(int code, String out, String err) {
@@ -21,7 +21,9 @@ public record CommandLineRun(int code, String out, String err) {
         StringWriter err = new StringWriter();
         Console console = new Console(new ByteArrayInputStream(input), out, new PrintWriter(err, true), false, false);
         int code = JumpMqCommand.run(
-                console, List.of(new CtlCommand(console), QueuesCommand.commandLine(console)), arguments);
+                console,
+                Map.of("ctl", () -> new CtlCommand(console), "queues", () -> QueuesCommand.commandLine(console)),
+                arguments);
         return new CommandLineRun(code, out.toString(UTF_8), err.toString());
     }
 }

@@ -65,7 +65,7 @@ class ManagementCommandsTest {
         StringWriter err = new StringWriter();
         Console console = new Console(
                 new ByteArrayInputStream(input.getBytes(UTF_8)), out, new PrintWriter(err, true), false, interactive);
-        int code = JumpMqCommand.run(console, List.of(new CtlCommand(console)), all.toArray(String[]::new));
+        int code = JumpMqCommand.run(console, Map.of("ctl", () -> new CtlCommand(console)), all.toArray(String[]::new));
         return new Result(code, out.toString(UTF_8), err.toString());
     }
 

@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
@@ -75,7 +76,7 @@ class NodeCommandsTest {
         StringWriter err = new StringWriter();
         Console console =
                 new Console(new ByteArrayInputStream(new byte[0]), out, new PrintWriter(err, true), false, false);
-        int code = JumpMqCommand.run(console, List.of(new CtlCommand(console)), all.toArray(String[]::new));
+        int code = JumpMqCommand.run(console, Map.of("ctl", () -> new CtlCommand(console)), all.toArray(String[]::new));
         return new Result(code, out.toString(UTF_8), err.toString());
     }
 

@@ -58,7 +58,8 @@ public final class PerfCommand implements Callable<Integer> {
     @Option(
             names = {"-h", "--uri"},
             paramLabel = "URI",
-            description = "The broker's AMQP URI; ?connection_timeout=MS changes the handshake timeout of 20 s. Default: ${DEFAULT-VALUE}")
+            description =
+                    "The broker's AMQP URI; ?connection_timeout=MS changes the handshake timeout of 20 s. Default: ${DEFAULT-VALUE}")
     private String uri = "amqp://guest:guest@localhost:5672";
 
     @Option(

@@ -12,6 +12,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -32,7 +33,7 @@ class DocumentedVerbsTest {
                 false,
                 false);
         String[] line = {"ctl", verb, "--uri", "http://127.0.0.1:1", "--timeout", "0"};
-        JumpMqCommand.run(console, List.of(new CtlCommand(console)), line);
+        JumpMqCommand.run(console, Map.of("ctl", () -> new CtlCommand(console)), line);
         return err.toString().contains("is not supported by JumpMQ");
     }
 
