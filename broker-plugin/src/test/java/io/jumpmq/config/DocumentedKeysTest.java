@@ -2,6 +2,8 @@ package io.jumpmq.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,14 +17,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Keys that documents name are keys of ours; those that are said to be missing are none. */
 class DocumentedKeysTest {
     private static final Path DOCUMENTS = Path.of("..", "docs");
+    private static final Path CHART_SCHEMA = Path.of("src/dist/chart/values.schema.json");
     private static final String MISSING = "## Missing features";
 
     /** A key with a dot, between backticks or before {@code = value}. */
     private static final Pattern KEY = Pattern.compile("`([a-z_]+(?:\\.[a-z0-9_*]+)+)(?: = [^`]*)?`");
 
-    /** What looks like a key: files, methods and exchanges of AMQP, fields of the API. */
+    /** What looks like a key: files, hosts, methods and exchanges of AMQP, fields of the API. */
     private static final Pattern OTHER = Pattern.compile(
-            ".*\\.(conf|md|json|jar|log|sum|txt|d|service)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\..*");
+            ".*\\.(conf|md|json|jar|log|sum|txt|d|service|yml|example)|tls\\.(crt|key)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\..*");
 
     private static List<String> keys(String text) {
         return KEY.matcher(text)
@@ -41,6 +44,11 @@ class DocumentedKeysTest {
         return Options.ALL.stream().anyMatch(option -> option.key().startsWith(key + "."));
     }
 
+    private static boolean isValueOfTheChart(String key) throws IOException {
+        JsonNode schema = new ObjectMapper().readTree(CHART_SCHEMA.toFile());
+        return !schema.at("/properties/" + key.replace(".", "/properties/")).isMissingNode();
+    }
+
     static List<String> pages() throws IOException {
         try (Stream<Path> files = Files.list(DOCUMENTS)) {
             Stream<String> guides =
@@ -54,8 +62,9 @@ class DocumentedKeysTest {
     void theyAreOurs(String document) throws IOException {
         String text = Files.readString(DOCUMENTS.resolve(document)).split(MISSING, 2)[0];
         assertThat(keys(text))
-                .allSatisfy(key ->
-                        assertThat(isOurs(key) || beginsOurs(key)).as(key).isTrue());
+                .allSatisfy(key -> assertThat(isOurs(key) || beginsOurs(key) || isValueOfTheChart(key))
+                        .as(key)
+                        .isTrue());
     }
 
     @Test
