@@ -11,7 +11,7 @@ gigabytes=${1:-10}
 set -o pipefail
 
 [ $# -lt 2 ] || ln -s "$(realpath "$2")" "$folder/n3"
-JUMPMQ_JAVA_OPTS=-Xmx512m three
+export JUMPMQ_JAVA_OPTS=-Xmx512m
 
 fail() {
     echo "$1" >&2
@@ -32,8 +32,13 @@ queue() {
     curl --silent --fail --user guest:guest "http://127.0.0.1:$((base + 11))/api/queues/%2F/long" | jq --raw-output "$1"
 }
 
+# n3 joins after the queue is declared, so that it gets no replica yet.
+begin 1
+begin 2 --join "127.0.0.1:$((base + 13))"
+publish -C 1 >/dev/null
+begin 3 --join "127.0.0.1:$((base + 13))"
+[ "$(queue '.members | sort | join(" ")')" = "n1 n2" ] || fail "the queue's replicas are not on n1 and n2"
 publish -s 10000 -c 1000 -C $((gigabytes * 100000)) >/dev/null
-[ "$(queue '.members | index("n3")')" = null ] || fail "n3 has a replica already"
 latency 10 >/dev/null # Warm-up.
 before=$(latency 60)
 
