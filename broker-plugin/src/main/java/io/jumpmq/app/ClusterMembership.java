@@ -170,9 +170,12 @@ final class ClusterMembership implements Membership {
         DiskRaftStore.Opened opened = store.openRaftStore(new EngineCodec());
         rediscovery.start();
         if (opened.restored().isPresent()) {
-            RunningBroker.onLoop(
-                    catalogLoop,
-                    () -> node.goOn(opened.store(), opened.restored().get()));
+            RunningBroker.onLoop(catalogLoop, () -> {
+                if (opened.store().isFromBackup()) {
+                    node.guardRestore(opened.store()::caughtUp);
+                }
+                node.goOn(opened.store(), opened.restored().get());
+            });
             boolean isKnown = node.cluster() != null;
             if (isKnown) {
                 tellIfAlone();

@@ -188,6 +188,23 @@ final class StoreCommands {
     }
 
     @Command(
+            name = "mark-restored",
+            description = {
+                "Marks a cluster node's directory as restored, so that the node does not vote before it knows what it has missed.",
+                "Run it before the first start on a snapshot or a file copy. 'store backup' marks its copies itself."
+            },
+            mixinStandardHelpOptions = true)
+    int markRestored(@Parameters(paramLabel = "DIRECTORY", description = "The data directory.") Path directory) {
+        return with(directory, store -> {
+            console.print(
+                    store.markRestored()
+                            ? "The directory is marked as restored. Start the node as usual.\n"
+                            : "The directory belongs to a standalone node, which needs no mark; nothing was changed.\n");
+            return JumpMqCommand.OK;
+        });
+    }
+
+    @Command(
             name = "dump",
             description = "Lists every record: file, offset, size, type and contents. Message bodies are not shown.",
             mixinStandardHelpOptions = true)

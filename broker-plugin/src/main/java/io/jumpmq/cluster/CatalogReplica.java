@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ChangeCodec;
+import io.jumpmq.broker.catalog.Elections;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
@@ -54,6 +55,9 @@ final class CatalogReplica implements StateMachine {
         void stopped(String why);
     }
 
+    private static final String DISK_FULL = "the disk is full: free disk space and restart the node";
+
+    private final Incarnation self;
     private final CatalogRecorder recorder;
     private final CatalogLog.Machine machine;
     private final Listener listener;
@@ -74,7 +78,12 @@ final class CatalogReplica implements StateMachine {
      * @param defects told of what may not happen: the node has to end
      */
     CatalogReplica(
-            CatalogRecorder recorder, CatalogLog.Machine machine, Listener listener, Consumer<Throwable> defects) {
+            Incarnation self,
+            CatalogRecorder recorder,
+            CatalogLog.Machine machine,
+            Listener listener,
+            Consumer<Throwable> defects) {
+        this.self = self;
         this.recorder = recorder;
         this.machine = machine;
         this.listener = listener;
@@ -121,12 +130,24 @@ final class CatalogReplica implements StateMachine {
         }
     }
 
-    /** Others have agreed on something else than this node has applied. */
-    void contradicted(long index) {
+    /**
+     * A majority has forgotten entries that this node has applied. It stops for good: following their catalog would erase messages that
+     * only this node may have.
+     */
+    void contradicted() {
         if (alarm.isEmpty()) {
-            stop("its log differs from the leader's from entry " + index
-                    + " on, because another node was restored from an older backup."
-                    + " Consume the messages in this node's queues, then delete its data directory and rejoin it");
+            try {
+                record(
+                        List.of(
+                                new Change.Diverged(
+                                        "its log differs from the leader's, because another node was"
+                                                + " restored from an older copy. This node may have confirmed messages that the others lack:"
+                                                + " stop it, run 'jumpmq store repair' and start it without the cluster options to consume them")));
+                recorder.flush();
+                stopIfDiverged();
+            } catch (IOException e) {
+                stop("store failure: " + e.getMessage());
+            }
         }
     }
 
@@ -157,11 +178,16 @@ final class CatalogReplica implements StateMachine {
             stopIfDiverged();
             return;
         }
+        Long elected = entry.elected();
+        if (elected != null && !recordElection(new Elections.Election(index, elected))) {
+            stop(DISK_FULL);
+            return;
+        }
         List<Request> requests = entry.requests().stream().map(Request::decode).toList();
         for (int i = 0; i < requests.size(); i++) {
             boolean isLast = i == requests.size() - 1;
             if (!applySteps(requests.get(i).steps(), index, isLast)) {
-                stop("the disk is full: free disk space and restart the node");
+                stop(DISK_FULL);
                 return;
             }
         }
@@ -172,6 +198,11 @@ final class CatalogReplica implements StateMachine {
         }
         recorder.compact(machine);
         listener.applied(index);
+    }
+
+    private boolean recordElection(Elections.Election election) throws IOException {
+        Elections elections = machine.catalog().cluster().elections().with(election);
+        return record(List.of(new Change.LeaderElected(elections), new Change.LogApplied(election.index())));
     }
 
     /**
@@ -296,7 +327,10 @@ final class CatalogReplica implements StateMachine {
 
     @Override
     public Object getNewTermOperation() {
-        return new Entry(null, false, List.of()).encode();
+        Long elected = machine.catalog().cluster().replicates()
+                ? self.node().value().getMostSignificantBits() + self.number()
+                : null;
+        return new Entry(null, false, List.of(), elected).encode();
     }
 
     // Snapshots.
@@ -369,7 +403,7 @@ final class CatalogReplica implements StateMachine {
                 to++; // If a queue's declaration came without it, the node that declared it would lead it.
             }
             if (!record(changes.subList(from, to))) {
-                stop("the disk is full: free disk space and restart the node");
+                stop(DISK_FULL);
                 return;
             }
         }

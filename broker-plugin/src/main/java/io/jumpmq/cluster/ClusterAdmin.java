@@ -19,6 +19,11 @@ final class ClusterAdmin implements Cluster {
     /** How long a leaving node waits to hear that its vote is removed; the other nodes may be down by then. */
     private static final long LEAVE_MILLIS = 10_000;
 
+    /** How long a removal waits for the election that it has unblocked. */
+    private static final long ELECTION_MILLIS = 8_000;
+
+    private static final long POLL_MILLIS = 100;
+
     private final ClusterNode.Wiring wiring;
     private final ClusterCatalogLog log;
     private final PeerStatus status;
@@ -72,7 +77,8 @@ final class ClusterAdmin implements Cluster {
     @Override
     public CompletableFuture<Void> forget(NodeId member) {
         if (!member.equals(self())) {
-            return log.onLoop(() -> log.commit(new Command.ForgetMember(member)));
+            return log.onLoop(() -> awaitLeader(status.abandon(member) ? ELECTION_MILLIS : 0)
+                    .thenCompose(unused -> log.commit(new Command.ForgetMember(member))));
         }
         String needed = Voting.whyNeeded(member, members());
         if (needed != null) {
@@ -86,6 +92,16 @@ final class ClusterAdmin implements Cluster {
                 leaving = null;
             }
         });
+    }
+
+    /** Completed when there is a leader, or the time is over. */
+    private CompletableFuture<Void> awaitLeader(long millis) {
+        if (millis <= 0 || log.leader() != null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Void> later = new CompletableFuture<>();
+        wiring.catalogLoop().schedule(() -> later.complete(null), POLL_MILLIS);
+        return later.thenCompose(unused -> awaitLeader(millis - POLL_MILLIS));
     }
 
     /** A leader cannot remove its own vote, so it transfers leadership first. */

@@ -102,6 +102,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /** Begins to follow the log, from where the catalog has come to. */
     void start(AppliedWaits newWaits, Function<CatalogReplica, Engine> newEngine) {
         CatalogReplica following = new CatalogReplica(
+                self,
                 recorder,
                 Objects.requireNonNull(machine, "attached"),
                 this,
@@ -128,6 +129,11 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /** The cluster has gone on without this node, whose next start has to know that, too. */
     void endMembership() {
         Objects.requireNonNull(replica, "started").remove(self.node());
+    }
+
+    /** See {@link CatalogReplica#contradicted}. */
+    void contradicted() {
+        Objects.requireNonNull(replica, "started").contradicted();
     }
 
     /** Told whenever the log is applied up to another index. */

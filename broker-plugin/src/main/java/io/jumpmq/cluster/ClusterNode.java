@@ -73,6 +73,7 @@ public final class ClusterNode {
     private final Evictions evictions;
     private final Controller controller;
     private final ClusterAdmin admin;
+    private final RestoreGuard restore = new RestoreGuard();
     private final CompletableFuture<Void> forgotten = new CompletableFuture<>();
     private @Nullable LocalOwners owners;
     private boolean wasMember;
@@ -91,7 +92,7 @@ public final class ClusterNode {
         this.peers = new Peers(self, wiring.links, loop, new Incoming());
         this.log =
                 new ClusterCatalogLog(loop, wiring.incarnation, wiring.recorder, peers, timeouts.propagationMillis());
-        this.status = new PeerStatus(wiring.incarnation, log, peers);
+        this.status = new PeerStatus(wiring.incarnation, log, peers, restore);
         this.waits = new AppliedWaits(loop, status);
         this.voting = new Voting(self, log, peers, status);
         this.introductions = new Introductions(rpc, log, voting);
@@ -138,6 +139,12 @@ public final class ClusterNode {
     /** Keeps these connections and the owners of exclusive queues in step from now on: see {@link LocalOwners}. */
     public void watch(ClientConnections connections) {
         owners = new LocalOwners(loop, log, wiring.incarnation, connections);
+    }
+
+    /** Declares the Raft log a copy, before {@link #goOn}: see {@link RestoreGuard}. The action runs when the node has caught up. */
+    public void guardRestore(Runnable clearMark) {
+        LOG.info("This node was restored from a backup. It needs a leader or all voters before it votes");
+        restore.begin(clearMark);
     }
 
     /** Goes on as the member that the node was, or had begun to be: the others know it, and call. */
@@ -189,9 +196,15 @@ public final class ClusterNode {
                 store,
                 wiring.recorder::hasRoom,
                 commitsPerSnapshot,
-                peers::send,
+                this::send,
                 this::leaderChanged,
                 wiring.random);
+    }
+
+    private void send(NodeId to, RaftMessage message) {
+        if (restore.admits(message, false)) {
+            peers.send(to, message);
+        }
     }
 
     private void leaderChanged() {
@@ -203,6 +216,7 @@ public final class ClusterNode {
     private void begin(Function<CatalogReplica, Engine> engine) {
         log.follow(this::applied);
         log.start(waits, engine);
+        restore.heard(wiring.incarnation, status.ownLog());
         applied(log.appliedIndex());
         tick();
         controller.start();
@@ -294,7 +308,10 @@ public final class ClusterNode {
         @Override
         public void engine(RaftMessage message) {
             Engine engine = log.engine();
-            if (engine != null && engine.isRunning()) {
+            if (engine != null
+                    && engine.isRunning()
+                    && !status.hasOtherHistory(Voter.node(message.getSender()))
+                    && restore.admits(message, true)) {
                 engine.receive(message);
             }
         }
@@ -313,7 +330,20 @@ public final class ClusterNode {
             if (cluster.founded() != null && cluster.member(node.node()) == null && !isVoter) {
                 peers.tellForgotten(node.node(), log.appliedIndex());
             }
+            if (engine != null && Voting.isMajority(engine.voters(), status::hasOtherHistory)) {
+                log.contradicted();
+            }
             waits.update();
+        }
+
+        @Override
+        public Peers.@Nullable Status greeting() {
+            return log.engine() == null ? null : status.ownStatus();
+        }
+
+        @Override
+        public void abandon(NodeId member) {
+            restore.abandon(member);
         }
 
         @Override
@@ -354,6 +384,9 @@ public final class ClusterNode {
                 && cluster.members().size() != status.view().members().size()) {
             others(cluster).forEach(peers::follow);
             status.updateView();
+        }
+        if (restore.isActive() && wiring.incarnation.equals(log.catalog().incarnation(self))) {
+            restore.end();
         }
         status.applied(index);
         waits.update();

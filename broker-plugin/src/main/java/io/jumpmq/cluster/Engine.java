@@ -36,7 +36,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -80,7 +79,7 @@ final class Engine implements RaftNodeExecutor, Transport {
     private final LongPredicate room;
     private final long maxLogBytes;
     private final LongSupplier applied;
-    private final LongConsumer contradicted;
+    private final Runnable contradicted;
     private final Random random;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final RaftNodeImpl node;
@@ -101,7 +100,7 @@ final class Engine implements RaftNodeExecutor, Transport {
      *
      * @param machine what applies its log
      * @param applied up to which entry that has come, also in earlier lives
-     * @param contradicted told of the first entry applied here for which the leader has another one: this node takes no more from him
+     * @param contradicted run when the leader has another entry than one that is applied here
      * @param room whether the disk has room for entries of so many bytes
      * @param changed run when there may be another leader
      * @param commitsPerSnapshot entries after which it takes a snapshot, and lets go of what came before; earlier when they are large
@@ -110,7 +109,7 @@ final class Engine implements RaftNodeExecutor, Transport {
             Loop loop,
             StateMachine machine,
             LongSupplier applied,
-            LongConsumer contradicted,
+            Runnable contradicted,
             RaftStore store,
             LongPredicate room,
             int commitsPerSnapshot,
@@ -193,11 +192,8 @@ final class Engine implements RaftNodeExecutor, Transport {
 
     void receive(RaftMessage message) {
         execute(() -> {
-            long other = message instanceof AppendEntriesRequest request
-                    ? guard.contradiction(request, applied.getAsLong())
-                    : 0;
-            if (other > 0) {
-                contradicted.accept(other);
+            if (message instanceof AppendEntriesRequest request && guard.contradicts(request, applied.getAsLong())) {
+                contradicted.run();
                 return;
             }
             RaftMessage accepted = guard.incoming(
@@ -322,6 +318,10 @@ final class Engine implements RaftNodeExecutor, Transport {
 
     private static Collection<NodeId> nodes(Collection<RaftEndpoint> endpoints) {
         return endpoints.stream().map(Voter::node).toList();
+    }
+
+    LogState.End logEnd() {
+        return new LogState.End(log().lastLogOrSnapshotTerm(), log().lastLogOrSnapshotIndex());
     }
 
     long commitIndex() {

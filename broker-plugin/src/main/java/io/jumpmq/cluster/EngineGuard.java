@@ -23,6 +23,7 @@ import io.microraft.report.RaftNodeReport.RaftNodeReportReason;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -156,27 +157,27 @@ class EngineGuard {
         }
     }
 
-    /**
-     * The first entry for which a leader has another one than this node, which has applied its own: 0 when there is none. A majority had agreed on it,
-     * and some of them have lost it since.
-     */
-    long contradiction(AppendEntriesRequest request, long applied) {
+    /** Whether a leader has another entry than one that this node has applied. A majority had agreed on it, and has lost it since. */
+    boolean contradicts(AppendEntriesRequest request, long applied) {
         if (request.getTerm() < term()) {
-            return 0;
+            return false;
         }
-        if (differs(request.getPreviousLogIndex(), request.getPreviousLogTerm(), applied)) {
-            return request.getPreviousLogIndex();
-        }
-        return request.getLogEntries().stream()
-                .filter(entry -> differs(entry.getIndex(), entry.getTerm(), applied))
-                .mapToLong(LogEntry::getIndex)
-                .findFirst()
-                .orElse(0);
+        LogEntry previous = appliedEntry(request.getPreviousLogIndex(), applied);
+        return (previous != null && previous.getTerm() != request.getPreviousLogTerm())
+                || request.getLogEntries().stream()
+                        .anyMatch(entry -> differ(appliedEntry(entry.getIndex(), applied), entry));
     }
 
-    private boolean differs(long index, int term, long applied) {
-        LogEntry own = index > 0 && index <= applied && log().containsLogEntry(index) ? log().getLogEntry(index) : null;
-        return own != null && own.getTerm() != term;
+    private @Nullable LogEntry appliedEntry(long index, long applied) {
+        return index > 0 && index <= applied && log().containsLogEntry(index) ? log().getLogEntry(index) : null;
+    }
+
+    /** A majority that has forgotten a term uses its number again, so equal terms prove nothing. */
+    private static boolean differ(@Nullable LogEntry own, LogEntry other) {
+        return own != null
+                && (own.getTerm() != other.getTerm()
+                        || (own.getOperation() instanceof byte[] bytes
+                                && !Objects.deepEquals(bytes, other.getOperation())));
     }
 
     private static boolean asksForVote(RaftMessage message) {

@@ -13,8 +13,13 @@ import org.jspecify.annotations.Nullable;
  * @param known what the leader's rings were when it had applied an earlier entry; null: nothing new
  * @param takesDigest whether everybody notes what his rings are when he has applied this one
  * @param requests as {@link Request#encode} makes them
+ * @param elected in a leader's first entry, which has nothing else, the number that identifies it; otherwise null
  */
-record Entry(@Nullable RingDigest known, boolean takesDigest, List<byte[]> requests) {
+record Entry(
+        @Nullable RingDigest known,
+        boolean takesDigest,
+        List<byte[]> requests,
+        @Nullable Long elected) {
     /**
      * What all rings were at an entry.
      *
@@ -24,8 +29,18 @@ record Entry(@Nullable RingDigest known, boolean takesDigest, List<byte[]> reque
 
     private static final int FORMAT = 1;
 
+    /** Only once the cluster replicates queues: older nodes cannot read it. */
+    private static final int ELECTION = 2;
+
+    Entry(@Nullable RingDigest known, boolean takesDigest, List<byte[]> requests) {
+        this(known, takesDigest, requests, null);
+    }
+
     byte[] encode() {
         ByteBuf out = Unpooled.buffer();
+        if (elected != null) {
+            return ByteBufUtil.getBytes(out.writeByte(ELECTION).writeLong(elected));
+        }
         out.writeByte(FORMAT).writeBoolean(takesDigest).writeBoolean(known != null);
         if (known != null) {
             out.writeLong(known.index).writeLong(known.digest);
@@ -46,6 +61,9 @@ record Entry(@Nullable RingDigest known, boolean takesDigest, List<byte[]> reque
 
     private static Entry read(ByteBuf in) {
         int format = in.readUnsignedByte();
+        if (format == ELECTION) {
+            return new Entry(null, false, List.of(), in.readLong());
+        }
         Wire.require(format == FORMAT, "unknown entry format " + format);
         boolean takesDigest = in.readBoolean();
         RingDigest known = in.readBoolean() ? new RingDigest(in.readLong(), in.readLong()) : null;

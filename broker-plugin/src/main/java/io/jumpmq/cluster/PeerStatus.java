@@ -31,6 +31,7 @@ final class PeerStatus implements AppliedWaits.Members {
     private final Incarnation self;
     private final ClusterCatalogLog log;
     private final Peers peers;
+    private final RestoreGuard restore;
     private final Map<NodeId, Report> reports = new HashMap<>();
     private final Set<Watcher> watchers = new LinkedHashSet<>();
     private volatile View view = new View(List.of(), false, false);
@@ -39,7 +40,8 @@ final class PeerStatus implements AppliedWaits.Members {
     private Peers.@Nullable Status sent;
     private int quietTicks;
 
-    PeerStatus(Incarnation self, ClusterCatalogLog log, Peers peers) {
+    PeerStatus(Incarnation self, ClusterCatalogLog log, Peers peers, RestoreGuard restore) {
+        this.restore = restore;
         this.self = self;
         this.log = log;
         this.peers = peers;
@@ -85,20 +87,77 @@ final class PeerStatus implements AppliedWaits.Members {
     }
 
     private String ownAlarm() {
-        return log.alarm().isEmpty() && log.isDiskFull()
-                ? "its disk is full: it refuses catalog additions until space is freed"
-                : log.alarm();
+        List<NodeId> awaited = restore.awaited();
+        if (!log.alarm().isEmpty()) {
+            return log.alarm();
+        } else if (!awaited.isEmpty()) {
+            return "it was restored from a backup, and does not vote before it has heard from "
+                    + awaited.stream().map(this::name).sorted().collect(Collectors.joining(", "))
+                    + ". If a node is lost for good, 'jumpmq cluster forget' continues without the changes and"
+                    + " messages that only that node has";
+        }
+        return log.isDiskFull() ? "its disk is full: it refuses catalog additions until space is freed" : "";
     }
 
-    private Peers.Status ownStatus() {
+    private String name(NodeId node) {
+        Member member = log.catalog().cluster().member(node);
+        return member == null ? node.toString() : member.name();
+    }
+
+    /** Null if this node does not take part in Raft. */
+    @Nullable LogState ownLog() {
+        Engine engine = log.engine();
+        return engine == null || !engine.isRunning() || !log.alarm().isEmpty()
+                ? null
+                : new LogState(
+                        engine.term(),
+                        engine.logEnd(),
+                        List.copyOf(engine.voters()),
+                        log.catalog().cluster().elections(),
+                        restore.isActive());
+    }
+
+    /** Whether a node has applied other entries than this one. That takes a node that was restored without a mark. */
+    boolean hasOtherHistory(NodeId node) {
+        Report report = reports.get(node);
+        LogState its = report == null ? null : report.status.log();
+        return report != null
+                && its != null
+                && its.elections()
+                        .conflictsWith(
+                                log.catalog().cluster().elections(),
+                                Math.min(report.status.appliedIndex(), log.appliedIndex()));
+    }
+
+    /**
+     * Has all restored nodes stop waiting for a member.
+     *
+     * @return whether there is such a node
+     */
+    boolean abandon(NodeId member) {
+        List<NodeId> restored = reports.values().stream()
+                .filter(report ->
+                        report.status.log() != null && report.status.log().isRestored())
+                .map(report -> report.incarnation.node())
+                .toList();
+        restored.forEach(node -> peers.tellAbandoned(node, member));
+        if (restore.isActive()) {
+            restore.abandon(member);
+        }
+        return restore.isActive() || !restored.isEmpty();
+    }
+
+    Peers.Status ownStatus() {
         return new Peers.Status(
                 log.appliedIndex(),
                 ownAlarm(),
-                broker == null ? Load.NONE : broker.clusterLoad().local());
+                broker == null ? Load.NONE : broker.clusterLoad().local(),
+                ownLog());
     }
 
     void received(Incarnation node, Peers.Status status) {
         reports.put(node.node(), new Report(node, status));
+        restore.heard(node, status.log());
     }
 
     void addWatcher(NodeId node, long index) {

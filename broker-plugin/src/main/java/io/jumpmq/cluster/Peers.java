@@ -35,6 +35,7 @@ final class Peers {
     private static final int AWAIT = 4;
     private static final int FORGOTTEN = 5;
     private static final int HEARTBEAT = 6;
+    private static final int ABANDON = 7;
 
     /** What others say. */
     interface Listener {
@@ -53,6 +54,12 @@ final class Peers {
 
         void heartbeat(Incarnation node, Heartbeat heartbeat);
 
+        /** An operator is forgetting this member, so a restored node must not wait for it. */
+        void abandon(NodeId member);
+
+        /** What to send first on a new lane; null while this node has not started. */
+        @Nullable Status greeting();
+
         /** A lane was opened or lost. */
         void reachabilityChanged();
     }
@@ -63,8 +70,28 @@ final class Peers {
      * @param appliedIndex of the log
      * @param alarm why it does not follow the log any more; empty: it does
      * @param load what it has that counts everywhere
+     * @param log null if it does not take part in Raft, or is an older node
      */
-    record Status(long appliedIndex, String alarm, Load load) {}
+    record Status(
+            long appliedIndex,
+            String alarm,
+            Load load,
+            @Nullable LogState log) {
+        private ByteBuf encode() {
+            ByteBuf out = Fragments.newMessage().writeByte(STATUS).writeLong(appliedIndex);
+            Wire.writeString(out, alarm);
+            LoadCodec.write(out, load);
+            if (log != null) {
+                log.write(out);
+            }
+            return out;
+        }
+
+        private static Status read(ByteBuf in) {
+            return new Status(
+                    in.readLong(), Wire.readString(in), LoadCodec.read(in), in.isReadable() ? LogState.read(in) : null);
+        }
+    }
 
     private final NodeId self;
     private final Links links;
@@ -133,10 +160,12 @@ final class Peers {
     }
 
     void send(NodeId to, Status status) {
-        ByteBuf out = Fragments.newMessage().writeByte(STATUS).writeLong(status.appliedIndex);
-        Wire.writeString(out, status.alarm);
-        LoadCodec.write(out, status.load);
-        send(to, out);
+        send(to, status.encode());
+    }
+
+    /** Only to a node that has reported that it is restored: older nodes do not know it. */
+    void tellAbandoned(NodeId node, NodeId member) {
+        send(node, Wire.writeUuid(Fragments.newMessage().writeByte(ABANDON), member.value()));
     }
 
     void await(NodeId node, long index) {
@@ -168,10 +197,11 @@ final class Peers {
         switch (in.readByte()) {
             case ENGINE -> listener.engine(MessageCodec.decode(in, new Voter(from.node())));
             case REQUESTS -> listener.requests(from, Wire.readList(in, Wire::readBytes));
-            case STATUS -> listener.status(from, new Status(in.readLong(), Wire.readString(in), LoadCodec.read(in)));
+            case STATUS -> listener.status(from, Status.read(in));
             case AWAIT -> listener.awaits(from.node(), in.readLong());
             case FORGOTTEN -> listener.forgotten(in.readLong());
             case HEARTBEAT -> listener.heartbeat(from, Heartbeat.read(in));
+            case ABANDON -> listener.abandon(NodeId.of(in.readLong(), in.readLong()));
             default -> throw new IllegalArgumentException("unknown message type");
         }
     }
@@ -185,6 +215,10 @@ final class Peers {
         @Override
         public void opened(Lane lane) {
             open = lane;
+            Status greeting = listener.greeting();
+            if (greeting != null) {
+                Fragments.send(lane, greeting.encode());
+            }
             loop.atTurnEnd(listener::reachabilityChanged);
         }
 

@@ -13,6 +13,7 @@ import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;
 import io.jumpmq.store.messages.SegmentSummary;
+import io.jumpmq.store.raft.RestoreMark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -103,6 +104,7 @@ final class OpenBackup implements Backup {
             add(CONSENSUS, Segment.name(manifest.last()), flushed.end());
         }
         requireUnchanged(CONSENSUS, manifest);
+        parts.add(part(CONSENSUS + "/" + RestoreMark.NAME, RestoreMark.content()));
         addManifest(CONSENSUS, manifest, flushed);
     }
 

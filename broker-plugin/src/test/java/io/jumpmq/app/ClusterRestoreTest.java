@@ -73,11 +73,22 @@ class ClusterRestoreTest {
         }
         publisher.exchangeDeclare("after-the-copies", "fanout", true);
         stop();
+        assertThat(CommandLineRun.of(
+                                "store",
+                                "mark-restored",
+                                folder.resolve("live/n1").toString())
+                        .code())
+                .isZero();
+        assertThat(folder.resolve("live/n1/consensus/restored")).exists();
 
-        CompletableFuture<JumpMq> copiedLast = CompletableFuture.supplyAsync(() -> start("copy", NODES));
-        start("copy", 1);
-        awaitLeader(copiedLast.get());
-        start("copy", 2);
+        Path mark = folder.resolve("copy/n1/consensus/restored");
+        assertThat(mark).exists();
+        List<CompletableFuture<JumpMq>> starts = IntStream.rangeClosed(1, NODES)
+                .mapToObj(number ->
+                        CompletableFuture.supplyAsync(() -> start("copy", number), task -> new Thread(task).start()))
+                .toList();
+        starts.forEach(CompletableFuture::join);
+        await().untilAsserted(() -> assertThat(mark).doesNotExist());
 
         awaitAllReplicasInSync();
         for (JumpMq node : nodes) {
@@ -152,12 +163,6 @@ class ClusterRestoreTest {
                     .as(path)
                     .hasSize(NODES));
         }
-    }
-
-    private static void awaitLeader(JumpMq node) {
-        await().untilAsserted(
-                        () -> assertThat(Api.of(node).get("cluster").json().findValuesAsText("role"))
-                                .contains("leader"));
     }
 
     private static String uri(JumpMq node) {

@@ -21,6 +21,7 @@ import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.SimulatedDisks;
 import io.jumpmq.store.SimulatedStore;
+import io.jumpmq.store.raft.DiskRaftStore;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -203,7 +204,7 @@ final class ClusteredNode {
         return disks;
     }
 
-    /** Whether another node has all of this one's Raft log. Raft itself does not survive a disk that forgets anything else. */
+    /** Whether another node has all of this one's Raft log. Otherwise this one's image needs a mark. */
     boolean isLogCoveredBy(ClusteredNode other) {
         return raftStore.isCoveredBy(other.raftStore);
     }
@@ -254,8 +255,11 @@ final class ClusteredNode {
         void begin(@Nullable Supplier<ClusteredNode> member) throws IOException {
             ClusterNode cluster = storage.cluster();
             cluster.controller().drainWhile(() -> drained);
-            Optional<RestoredRaftState> restored =
-                    raftStore.open(SimulatedDisks.openRaftStore(storage.opened, new EngineCodec()));
+            DiskRaftStore.Opened opened = SimulatedDisks.openRaftStore(storage.opened, new EngineCodec());
+            Optional<RestoredRaftState> restored = raftStore.open(opened);
+            if (opened.store().isFromBackup()) {
+                cluster.guardRestore(opened.store()::caughtUp);
+            }
             Loop loop = node.broker().commands().loop();
             node.execute(
                     loop,

@@ -32,7 +32,7 @@ class EngineTest {
     private final List<RaftMessage> sent = new ArrayList<>();
     private final FailingStore store = new FailingStore();
     private final List<Long> snapshots = new ArrayList<>();
-    private final List<Long> contradictions = new ArrayList<>();
+    private int contradictions;
     private boolean hasRoom = true;
     private long applied;
 
@@ -113,7 +113,7 @@ class EngineTest {
                         new Loop(0, new NoTimer()),
                         new Nothing(),
                         () -> applied,
-                        contradictions::add,
+                        () -> contradictions++,
                         store,
                         bytes -> hasRoom,
                         100,
@@ -151,7 +151,7 @@ class EngineTest {
                 .setOperation(new byte[2])
                 .build();
         engine.receive(append(2, 0, List.of(other), 0));
-        assertThat(contradictions).containsExactly(1L);
+        assertThat(contradictions).isEqualTo(1);
         assertThat(sent).hasSize(2);
         engine.receive(append(0, List.of(ENTRY)));
         assertThat(sent).hasSize(3);

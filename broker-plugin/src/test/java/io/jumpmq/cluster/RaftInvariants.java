@@ -23,9 +23,15 @@ final class RaftInvariants {
     private final TreeMap<Long, Applied> applied = new TreeMap<>();
     private final Map<String, Integer> engineFailures = new TreeMap<>();
     private @Nullable String violation;
+    private boolean isSuspended;
+
+    /** For a test in which a majority forgets entries. */
+    void suspend() {
+        isSuspended = true;
+    }
 
     void violated(String what) {
-        if (violation == null) {
+        if (violation == null && !isSuspended) {
             violation = what;
         }
     }

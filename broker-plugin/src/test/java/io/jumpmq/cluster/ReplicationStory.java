@@ -322,7 +322,7 @@ final class ReplicationStory extends Story {
     }
 
     /** Often all nodes stop first: the catalog then cannot tell which replica was the last to run. */
-    private void restore() {
+    private void restore() throws IOException {
         // A restored node takes its incarnation number from the clock, in seconds.
         if (image == null || hasWiped || cluster.nowMillis() - victimStartMillis < RESTORE_MILLIS) {
             return;
@@ -332,10 +332,12 @@ final class ReplicationStory extends Story {
                 cluster.faults.crash(node);
             }
         }
-        if (cluster.nodes().stream().allMatch(victim::isLogCoveredBy)) {
-            cluster.faults.restore(victim, image);
-            image = null;
+        if (oneIn(2) || !cluster.nodes().stream().allMatch(victim::isLogCoveredBy)) {
+            cluster.trace("mark the image");
+            image.markRestored();
         }
+        cluster.faults.restore(victim, image);
+        image = null;
     }
 
     private void wipe() throws IOException {

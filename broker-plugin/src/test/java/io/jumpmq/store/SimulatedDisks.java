@@ -101,6 +101,14 @@ public final class SimulatedDisks {
         }
     }
 
+    /** Runs {@code store mark-restored}. */
+    public void markRestored() throws IOException {
+        try (StoreInspection inspection =
+                StoreInspection.open(() -> {}, new StoreDisks(catalog, messages, consensus))) {
+            inspection.markRestored();
+        }
+    }
+
     /** The messages that would survive a power loss now. */
     public FlushedMessages flushed() {
         if (flushed == null || flushedAt != messages.changes()) {

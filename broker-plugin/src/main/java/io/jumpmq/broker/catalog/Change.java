@@ -451,6 +451,14 @@ public sealed interface Change {
         }
     }
 
+    /** The cluster's log has a new leader. */
+    record LeaderElected(Elections elections) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.leaderElected(this);
+        }
+    }
+
     /** The cluster's log is applied up to this index. */
     record LogApplied(long index) implements Shrinking {
         @Override
@@ -557,6 +565,8 @@ public sealed interface Change {
         R catalogVersionRaised(CatalogVersionRaised change);
 
         R diverged(Diverged change);
+
+        R leaderElected(LeaderElected change);
 
         R logApplied(LogApplied change);
 

@@ -259,6 +259,12 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
+    public Boolean leaderElected(Change.LeaderElected elected) {
+        catalog.cluster().put(elected.elections());
+        return false;
+    }
+
+    @Override
     public Boolean logApplied(Change.LogApplied applied) {
         catalog.cluster().applied(applied.index());
         return false;

@@ -112,6 +112,7 @@ public final class ChangeCodec {
             .add(41, Change.ReplicasChanged.class, Map.of("replicas", REPLICA_SET))
             .add(42, Change.AvailabilityChanged.class)
             .add(43, Change.MemberWeightsSet.class)
+            .add(44, Change.LeaderElected.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));
 
     private ChangeCodec() {}

@@ -46,6 +46,7 @@ public final class ClusterRecord {
     private volatile Change.@Nullable ClusterFounded founded;
     private volatile Change.@Nullable Diverged diverged;
     private volatile NodeAvailability availability = NodeAvailability.ALL;
+    private volatile Elections elections = Elections.NONE;
     private volatile int version = 1;
     private volatile long appliedIndex;
 
@@ -94,6 +95,11 @@ public final class ClusterRecord {
     /** Which nodes are down or drained; none before {@link #REPLICATION}. */
     public NodeAvailability availability() {
         return availability;
+    }
+
+    /** None before {@link #REPLICATION}. */
+    public Elections elections() {
+        return elections;
     }
 
     /** The cluster's log is applied up to here; 0: there is none. */
@@ -231,6 +237,10 @@ public final class ClusterRecord {
         availability = changed;
     }
 
+    void put(Elections changed) {
+        elections = changed;
+    }
+
     void remove(NodeId node) {
         members.remove(node);
         windows.keySet().removeIf(origin -> origin.node().equals(node));
@@ -286,6 +296,9 @@ public final class ClusterRecord {
         all.add(new Change.CatalogVersionRaised(version));
         if (replicates()) {
             all.add(new Change.AvailabilityChanged(availability));
+        }
+        if (!elections.equals(Elections.NONE)) {
+            all.add(new Change.LeaderElected(elections));
         }
         windows.values().forEach(window -> all.addAll(window.all()));
         evicted.values().forEach(its -> its.forEach(connection -> all.add(new Change.ConnectionEvicted(connection))));

@@ -30,6 +30,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A node's part in agreeing with others: its vote, the log and the snapshot in front of it, all in one file. A new snapshot begins the next
@@ -38,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A call that fails ends the node.
  */
 public final class DiskRaftStore implements RaftStore {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
 
     /** Size of a record that tells what had been flushed. */
     private static final int MARK_SIZE = Records.size(2);
@@ -49,6 +52,7 @@ public final class DiskRaftStore implements RaftStore {
     private final long reserve;
     private final DualSlotFile manifest;
     private final DualSlotFile watermark;
+    private final RestoreMark restoreMark;
 
     /** The last payload of each kind of which only that counts, by type. */
     private final TreeMap<Byte, byte[]> latest;
@@ -93,6 +97,7 @@ public final class DiskRaftStore implements RaftStore {
         this.reserve = reserve;
         this.manifest = Manifest.open(disk);
         this.watermark = Watermark.open(disk);
+        this.restoreMark = new RestoreMark(disk);
         this.latest = found.latest;
         this.snapshotIndex = found.snapshotIndex;
         found.entries.forEach((index, bytes) ->
@@ -179,6 +184,22 @@ public final class DiskRaftStore implements RaftStore {
                 .setLocalEndpoint(self)
                 .setVoting(snapshot.getGroupMembersView().getVotingMembers().contains(self))
                 .build();
+    }
+
+    /** Whether the log is a copy that may lack later entries and votes. */
+    public boolean isFromBackup() {
+        return restoreMark.isSet();
+    }
+
+    /** The log has all that the copy lacked. If the disk is full, the mark stays, and the next start is guarded again. */
+    public void caughtUp() {
+        try {
+            restoreMark.clear();
+        } catch (NotWrittenException e) {
+            LOG.warn("Cannot remove consensus/{}: {}", RestoreMark.NAME, e.getMessage());
+        } catch (IOException e) {
+            failure.fail(e);
+        }
     }
 
     /** Whether entries of so many bytes may be appended, and votes and a snapshot will still find room. */

@@ -9,12 +9,14 @@ import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.FileFailure;
 import io.jumpmq.store.disk.StoreLock;
 import io.jumpmq.store.format.DamageHandler;
+import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.SegmentScan;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.QueueIndex;
 import io.jumpmq.store.messages.SegmentSummary;
+import io.jumpmq.store.raft.RestoreMark;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -167,6 +169,19 @@ public final class StoreInspection implements AutoCloseable {
         }
     }
 
+    /**
+     * Marks the directory as a copy, as a backup is marked.
+     *
+     * @return false if it is a standalone node's, which needs no mark
+     */
+    public boolean markRestored() throws IOException {
+        boolean isMember = disks.consensus().list().contains(Manifest.NAME);
+        if (isMember) {
+            RestoreMark.set(disks.consensus());
+        }
+        return isMember;
+    }
+
     @Override
     public void close() throws IOException {
         lock.close();
@@ -206,8 +221,8 @@ public final class StoreInspection implements AutoCloseable {
         }
 
         Report report() throws IOException {
-            new CatalogReplay(found.catalog().changes())
-                    .refused()
+            CatalogReplay replay = new CatalogReplay(found.catalog().changes());
+            replay.refused()
                     .forEach((recorded, why) -> refused.add(new Finding(
                             "catalog/" + recorded.file(),
                             recorded.offset(),
@@ -215,6 +230,11 @@ public final class StoreInspection implements AutoCloseable {
                             Effect.REFUSED)));
             for (Finding one : refused) {
                 findings.add(new Finding(one.file(), one.offset(), one.what() + guess(one), one.effect()));
+            }
+            if (replay.catalog().cluster().diverged() != null) {
+                String what = "this node's catalog has diverged from its cluster's; a repair makes it a standalone node"
+                        + " with all messages of its queues and replicas";
+                findings.add(new Finding("catalog/" + Manifest.NAME, 0, what, Effect.HARMLESS));
             }
             for (Finding finding : refused) {
                 nameLost(finding);

@@ -227,6 +227,7 @@ final class StoreRepair {
                 || change instanceof Change.MemberRemoved
                 || change instanceof Change.CatalogVersionRaised
                 || change instanceof Change.AvailabilityChanged
+                || change instanceof Change.LeaderElected
                 || change instanceof Change.Diverged
                 || change instanceof Change.LogApplied
                 || change instanceof Change.RequestDecided;

@@ -1,0 +1,46 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.catalog.Elections;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.link.Wire;
+import io.netty.buffer.ByteBuf;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * What a node reports of its Raft log, so that a node restored from a backup can learn what it may have forgotten.
+ *
+ * @param voters as of the log's end
+ * @param elections those that the node has applied
+ * @param isRestored whether the node was restored from a backup and has not caught up yet
+ */
+record LogState(int term, End end, List<NodeId> voters, Elections elections, boolean isRestored) {
+
+    /** The last entry of a log. Raft elects no leader whose end is below that of a node that votes for it. */
+    record End(int term, long index) implements Comparable<End> {
+        private static final Comparator<End> ORDER =
+                Comparator.comparingInt(End::term).thenComparingLong(End::index);
+
+        @Override
+        public int compareTo(End other) {
+            return ORDER.compare(this, other);
+        }
+    }
+
+    void write(ByteBuf out) {
+        out.writeInt(term).writeInt(end.term).writeLong(end.index);
+        Wire.writeList(out, voters, (to, voter) -> Wire.writeUuid(to, voter.value()));
+        Wire.writeList(
+                out, elections.latest(), (to, one) -> to.writeLong(one.index()).writeLong(one.leader()));
+        out.writeBoolean(isRestored);
+    }
+
+    static LogState read(ByteBuf in) {
+        return new LogState(
+                in.readInt(),
+                new End(in.readInt(), in.readLong()),
+                Wire.readList(in, from -> NodeId.of(from.readLong(), from.readLong())),
+                new Elections(Wire.readList(in, from -> new Elections.Election(from.readLong(), from.readLong()))),
+                in.readBoolean());
+    }
+}

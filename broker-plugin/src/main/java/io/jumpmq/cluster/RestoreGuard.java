@@ -1,0 +1,129 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.microraft.model.message.AppendEntriesRequest;
+import io.microraft.model.message.AppendEntriesSuccessResponse;
+import io.microraft.model.message.InstallSnapshotRequest;
+import io.microraft.model.message.PreVoteRequest;
+import io.microraft.model.message.RaftMessage;
+import io.microraft.model.message.TriggerLeaderElectionRequest;
+import io.microraft.model.message.VoteRequest;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a node that was restored from a backup from counting towards a majority, because it has forgotten entries and votes. It only
+ * drops messages, which Raft tolerates.
+ *
+ * <ul>
+ *   <li>Until all voters have reported their logs, the node does not vote or stand, and acknowledges only committed entries.
+ *   <li>All that it has forgotten is in those reports. From then on it acts as if it had the newest of the logs, and had voted in the
+ *       highest of the terms.
+ * </ul>
+ *
+ * <p>The guard ends when the node has applied the record of its own start, which follows all that was committed before. On the catalog's
+ * loop.
+ */
+final class RestoreGuard {
+    private record Report(Incarnation node, LogState log) {}
+
+    /** The first of each incarnation, this node's included. Later ones would chase the terms of new elections. */
+    private final Map<NodeId, Report> reports = new LinkedHashMap<>();
+
+    private final Set<NodeId> abandoned = new HashSet<>();
+    private @Nullable Runnable clearMark;
+    private long committedIndex;
+
+    /** Guards this node until {@link #end}, which runs the action. */
+    void begin(Runnable newClearMark) {
+        clearMark = newClearMark;
+    }
+
+    boolean isActive() {
+        return clearMark != null;
+    }
+
+    void end() {
+        Runnable action = clearMark;
+        if (action != null) {
+            clearMark = null;
+            action.run();
+        }
+    }
+
+    /** Notes a node's report; null if it does not take part in Raft. */
+    void heard(Incarnation node, @Nullable LogState log) {
+        Report first = reports.get(node.node());
+        if (log == null) {
+            reports.remove(node.node());
+        } else if (first == null || !first.node.equals(node)) {
+            reports.put(node.node(), new Report(node, log));
+        }
+    }
+
+    /** An operator has declared a node lost, with all that only it knows. */
+    void abandon(NodeId node) {
+        abandoned.add(node);
+    }
+
+    /** The voters whose reports this node waits for. */
+    List<NodeId> awaited() {
+        return newest().filter(unused -> isActive()).map(LogState::voters).orElse(List.of()).stream()
+                .filter(voter -> !reports.containsKey(voter) && !abandoned.contains(voter))
+                .toList();
+    }
+
+    /** A learner's log does not count: it could not be elected. */
+    private Optional<LogState> newest() {
+        return reports.values().stream()
+                .filter(report -> report.log.voters().contains(report.node.node()))
+                .filter(report -> !abandoned.contains(report.node.node()))
+                .map(Report::log)
+                .max(Comparator.comparing(LogState::end));
+    }
+
+    private boolean knowsAll() {
+        return newest().isPresent() && awaited().isEmpty();
+    }
+
+    private int highestTerm() {
+        return reports.values().stream()
+                .mapToInt(report -> report.log.term())
+                .max()
+                .orElse(0);
+    }
+
+    /** Whether a message may pass to or from this node's engine. */
+    boolean admits(RaftMessage message, boolean isIncoming) {
+        if (!isActive()) {
+            return true;
+        } else if (message instanceof PreVoteRequest request) {
+            return mayLead(request.getLastLogTerm(), request.getLastLogIndex());
+        } else if (message instanceof VoteRequest request) {
+            return mayLead(request.getLastLogTerm(), request.getLastLogIndex()) && request.getTerm() > highestTerm();
+        } else if (message instanceof TriggerLeaderElectionRequest) {
+            return knowsAll();
+        } else if (message instanceof AppendEntriesSuccessResponse response && !isIncoming) {
+            return response.getLastLogIndex() <= committedIndex || (knowsAll() && response.getTerm() >= highestTerm());
+        } else if (message instanceof AppendEntriesRequest request) {
+            committedIndex = Math.max(committedIndex, request.getCommitIndex());
+        } else if (message instanceof InstallSnapshotRequest request) {
+            committedIndex = Math.max(committedIndex, request.getSnapshotIndex());
+        }
+        return true;
+    }
+
+    private boolean mayLead(int lastTerm, long lastIndex) {
+        return knowsAll()
+                && new LogState.End(lastTerm, lastIndex)
+                                .compareTo(newest().orElseThrow().end())
+                        >= 0;
+    }
+}

@@ -1,0 +1,38 @@
+package io.jumpmq.store.disk;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** A durable flag: a file that is not empty. Its text is for operators. */
+public class MarkFile {
+    private final Disk disk;
+    private final String name;
+    private volatile boolean isSet;
+
+    /** Reads the mark. */
+    protected MarkFile(Disk disk, String name) throws IOException {
+        this.disk = disk;
+        this.name = name;
+        this.isSet = disk.list().contains(name) && disk.read(name).hasRemaining();
+    }
+
+    protected static ByteBuffer content(String reason) {
+        return US_ASCII.encode(reason + " Do not delete this file.\n");
+    }
+
+    /** Any thread. */
+    public final boolean isSet() {
+        return isSet;
+    }
+
+    /** Empties the file first, because a deletion alone is not durable. */
+    public final void clear() throws IOException {
+        if (isSet) {
+            disk.replace(name, ByteBuffer.allocate(0));
+            isSet = false;
+            disk.delete(name);
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package io.jumpmq.store.raft;
+
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.MarkFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** A file that says that the Raft log is a copy and may lack later entries and votes, until the node has caught up. */
+public final class RestoreMark extends MarkFile {
+    public static final String NAME = "restored";
+
+    /** Reads the mark in the Raft log's directory. */
+    RestoreMark(Disk disk) throws IOException {
+        super(disk, NAME);
+    }
+
+    public static ByteBuffer content() {
+        return content("This directory is a backup of a cluster node.");
+    }
+
+    /** Sets it durably. */
+    public static void set(Disk disk) throws IOException {
+        disk.replace(NAME, content());
+    }
+}

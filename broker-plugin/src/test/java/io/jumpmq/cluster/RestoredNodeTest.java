@@ -1,0 +1,219 @@
+package io.jumpmq.cluster;
+
+import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.simulation.Simulation;
+import io.jumpmq.store.SimulatedDisks;
+import io.jumpmq.store.SimulatedStore;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A node is restored from a copy that lacks entries of the catalog's log. */
+class RestoredNodeTest extends ReplicationScenario {
+    private ClusteredNode restored;
+    private ClusteredNode stale;
+    private ClusteredNode complete;
+    private List<String> later;
+
+    /** The copy is from before the stale node left the in-sync set. Only the complete node has the later messages; all nodes are down. */
+    private void restoreBesideAStaleNode(boolean staleLedTheCatalog) throws IOException {
+        start(3);
+        restored = leader;
+        stale = cluster.nodes().get(staleLedTheCatalog ? 0 : 2);
+        complete = cluster.nodes().get(staleLedTheCatalog ? 2 : 0);
+        assertThat(cluster.brokers.leader()).isSameAs(cluster.nodes().get(0));
+        SimulatedDisks image = imageOf(restored);
+        faults.crash(stale);
+        cluster.await("the removal", () -> !isInSync(stale));
+        later = publish(restored, 3);
+        cluster.run(1_000);
+        faults.crash(complete);
+        faults.crash(restored);
+        faults.restore(restored, image);
+        cluster.run(3_000);
+    }
+
+    private SimulatedDisks imageOf(ClusteredNode node) {
+        return faults.image(node, new SplittableRandom(1));
+    }
+
+    private void startMarked(ClusteredNode node) throws IOException {
+        node.disks().markRestored();
+        faults.start(node);
+    }
+
+    private void expectNoLeader() {
+        cluster.run(15_000);
+        assertThat(cluster.brokers.leader()).isNull();
+    }
+
+    private void awaitStarts(ClusteredNode... nodes) {
+        cluster.await("the starts", () -> List.of(nodes).stream().allMatch(ClusteredNode::hasBegun));
+    }
+
+    private static String alarms(ClusteredNode node) {
+        return node.cluster().members().stream()
+                .flatMap(member -> member.alarms().stream())
+                .toList()
+                .toString();
+    }
+
+    private void change(ClusteredNode node, String name) {
+        cluster.command(node, new Command.CreateVhost(name, "", Set.of()));
+    }
+
+    @Test
+    void aMarkedNodeFormsNoMajorityWithAStaleOne() throws IOException {
+        restoreBesideAStaleNode(false);
+        startMarked(restored);
+        faults.start(stale);
+        expectNoLeader();
+        assertThat(alarms(stale)).contains("does not vote before it has heard from " + complete.name() + ".");
+
+        faults.crash(restored);
+        faults.start(restored);
+        expectNoLeader();
+
+        faults.start(complete);
+        awaitStarts(restored, stale, complete);
+        cluster.await("all replicas in sync", () -> cluster.isSettled(queue));
+        assertThat(cluster.flushed(queue, stale)).containsAll(later);
+    }
+
+    @Test
+    void aMarkedNodeDoesNotElectAnOlderLogThanOneThatItHasHeardOf() throws IOException {
+        restoreBesideAStaleNode(false);
+        startMarked(restored);
+        faults.isolate(stale);
+        faults.start(complete);
+        cluster.run(3_000);
+        faults.crash(complete);
+        faults.healNetwork();
+        faults.start(stale);
+        expectNoLeader();
+    }
+
+    @Test
+    void aMarkedNodeDoesNotHelpAFormerLeaderToCommit() throws IOException {
+        start(3);
+        ClusteredNode former = cluster.brokers.leader();
+        complete = cluster.nodes().get(2);
+        SimulatedDisks image = imageOf(leader);
+        faults.pause(former);
+        cluster.run(8_000);
+        change(complete, "later");
+        faults.crash(complete);
+        faults.crash(leader);
+        faults.restore(leader, image);
+        startMarked(leader);
+        faults.resume(former);
+        expectNoLeader();
+        assertThat(leader.hasBegun()).isFalse();
+    }
+
+    @Test
+    void aMarkedNodeCatchesUpFromAMajorityAndThenCountsAgain() throws IOException {
+        start(5);
+        SimulatedDisks image = imageOf(leader);
+        change(leader, "later");
+        faults.crash(cluster.nodes().get(4));
+        faults.crash(leader);
+        faults.restore(leader, image);
+        cluster.run(3_000);
+        startMarked(leader);
+        awaitStarts(leader);
+
+        faults.crash(cluster.nodes().get(0));
+        faults.crash(leader);
+        faults.start(leader);
+        awaitStarts(leader);
+    }
+
+    @Test
+    void aWholeClusterIsRestoredToItsNewestCopyThoughThatStartsLast() throws IOException {
+        start(3);
+        List<String> before = publish(leader, 3);
+        List<SimulatedDisks> images = new ArrayList<>();
+        for (ClusteredNode node : cluster.nodes()) {
+            change(node, "before-" + node.name());
+            images.add(imageOf(node));
+        }
+        cluster.nodes().forEach(faults::crash);
+        cluster.run(3_000);
+        for (ClusteredNode node : cluster.nodes()) {
+            expectNoLeader();
+            faults.restore(node, images.remove(0));
+            startMarked(node);
+        }
+        awaitStarts(cluster.nodes().toArray(ClusteredNode[]::new));
+        assertThat(leader.broker().broker().catalog().vhost("before-n3")).isNotNull();
+        assertThat(cluster.flushed(queue, leader)).containsAll(before);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void forgettingALostNodeEndsTheWait(boolean asksTheRestoredNode) throws IOException {
+        start(3);
+        publish(leader, 3);
+        cluster.nodes().forEach(faults::crash);
+        faults.wipe(otherFollower);
+        startMarked(leader);
+        faults.start(follower);
+        expectNoLeader();
+
+        CompletableFuture<Void> answer =
+                (asksTheRestoredNode ? leader : follower).cluster().forget(otherFollower.id());
+        cluster.await("the answer", answer::isDone);
+        assertThat(answer).isCompleted();
+        awaitStarts(leader, follower);
+    }
+
+    /**
+     * If the stale node led the catalog, both histories have the same terms. After many changes, a snapshot has replaced the entries that
+     * differ.
+     */
+    @ParameterizedTest
+    @CsvSource({"false, 0", "false, 150", "true, 0", "true, 150"})
+    void withoutAMarkTheCompleteNodeKeepsItsMessagesForARepair(boolean staleLedTheCatalog, int changes)
+            throws IOException {
+        restoreBesideAStaleNode(staleLedTheCatalog);
+        long storeId = queue.set().replicaOn(complete.id()).storeId();
+        cluster.queues().forEach(cluster::giveUp);
+        cluster.brokers.invariants().suspend();
+        faults.start(restored);
+        faults.start(stale);
+        awaitStarts(restored, stale);
+        for (int i = 0; i < changes; i++) {
+            change(stale, "other-" + i);
+        }
+
+        for (int starts = 0; starts < 2; starts++) {
+            faults.start(complete);
+            cluster.run(5_000);
+            assertThat(alarms(stale)).containsOnlyOnce("its log differs from the leader's");
+            change(stale, "meanwhile-" + starts);
+            faults.crash(complete);
+        }
+
+        assertThat(complete.disks().repair()).isTrue();
+        Simulation alone = Simulation.inOrder(0);
+        SimulatedNode standalone =
+                new SimulatedNode(alone, complete.disks().open(alone), SimulatedStore.shape(1 << 20));
+        alone.advance(1_000);
+        assertThat(standalone.broker().catalog().vhost(VHOST).queue("q").site().id())
+                .isEqualTo(storeId);
+        assertThat(standalone.broker().queues().localQueue(storeId).figures().ready())
+                .isEqualTo(later.size());
+        faults.wipe(complete);
+    }
+}
