@@ -249,7 +249,7 @@ class OldStoreTest {
                     JsonNode queue = Endpoint.of(nodes.get(1)).get("queues/%2F/orders");
                     channel.basicPublish("", "orders", null, count.toString().getBytes(UTF_8));
                     if (!channel.waitForConfirms()) {
-                        return false; // n3 connects to a node that has just started up to a second later.
+                        return false; // Two nodes that are both ready may not be linked yet.
                     }
                     count.incrementAndGet();
                     return queue.path("node").asText().equals("n2") && !queue.hasNonNull("move");
@@ -293,18 +293,10 @@ class OldStoreTest {
         }
     }
 
-    private static void awaitAllQueues(JumpMq node) throws Exception {
+    private static void awaitAllQueues(JumpMq node) {
         await().untilAsserted(() -> assertThat(Endpoint.of(node).get("queues"))
                 .isNotEmpty()
                 .allMatch(queue -> queue.path("state").asText().equals("running")));
-        try (Connection connection = Endpoint.of(node).connect()) {
-            JsonNode queues = Endpoint.of(node).get("queues/shop");
-            Reachable.await(
-                    connection,
-                    queues.valueStream()
-                            .map(queue -> queue.path("name").asText())
-                            .toList());
-        }
     }
 
     private static void assertPassesStoreCheck(Path directory) {

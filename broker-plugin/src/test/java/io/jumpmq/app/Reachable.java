@@ -7,8 +7,8 @@ import java.util.Collection;
 import org.awaitility.Awaitility;
 
 /**
- * After a restart or a partition, each event loop reconnects to the other node on its own, possibly after that node reports ready.
- * Until then, its classic queues answer 404 on the connections of that loop.
+ * A node is ready once it reaches a majority, and a partition may heal for some nodes before others. Until two nodes are linked, the
+ * classic queues of one answer 404 through the other.
  */
 final class Reachable {
     private Reachable() {}

@@ -126,6 +126,11 @@ public final class ThreeBrokers {
         cluster.start(at(node));
     }
 
+    /** Whether a node has caught up since its start, which is when a real one reports ready. */
+    public boolean isReady(int node) {
+        return at(node).hasBegun();
+    }
+
     /** Resets the connections between two nodes, and loses what was in flight on them. */
     public void breakLanes(int one, int other) {
         cluster.links().reset(at(one).place(), at(other).place());

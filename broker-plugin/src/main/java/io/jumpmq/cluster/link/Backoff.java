@@ -12,6 +12,7 @@ final class Backoff {
     private final RandomGenerator random;
     private int pauseMillis;
     private long notBeforeMillis;
+    private boolean wasUnreachable;
 
     Backoff(RandomGenerator random) {
         this.random = random;
@@ -25,6 +26,28 @@ final class Backoff {
     /** Something was had. */
     void succeeded() {
         pauseMillis = 0;
+    }
+
+    /** An attempt has failed without reaching the peer. */
+    void unreachable(long nowMillis) {
+        failed(nowMillis);
+        wasUnreachable = true;
+    }
+
+    /**
+     * Some link to the peer has opened. That ends a pause for an unreachable peer. Any other pause continues, or two links that fail
+     * as soon as they are open would restart each other without one.
+     *
+     * @return whether the peer was unreachable
+     */
+    boolean peerLinked() {
+        boolean hasReturned = wasUnreachable;
+        if (hasReturned) {
+            wasUnreachable = false;
+            pauseMillis = 0;
+            notBeforeMillis = 0;
+        }
+        return hasReturned;
     }
 
     /** An attempt has failed. Those that fail together count once. */

@@ -4,6 +4,9 @@ import io.netty.buffer.ByteBuf;
 
 /** Told what happens on a lane, on its loop and in order. What it throws ends the lane, and nothing else. */
 public interface LaneHandler {
+    /** The peer was unreachable and has returned, so this lane is about to open. May be called more than once, or never. */
+    default void expected() {}
+
     /** The other end is there: messages may be sent. */
     void opened(Lane lane);
 

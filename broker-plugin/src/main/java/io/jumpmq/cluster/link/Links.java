@@ -7,7 +7,8 @@ import io.jumpmq.broker.node.NodeId;
  * The way to the other nodes. A lane is an ordered stream of messages between a loop here and a loop there. It lives as long as the
  * connection under it: when that is lost, its lanes are closed, and nothing is sent again. Whoever wants another opens one, and may do
  * so from {@link LaneHandler#closed} itself: attempts that fail in a row are begun after growing pauses, up to {@value #MAX_PAUSE_MILLIS} ms. A lane that is lost, or closed by the other end, soon
- * after it was opened has failed, too.
+ * after it was opened has failed, too. Attempts to an unreachable peer do not pause once any link to it has opened: see
+ * {@link LaneHandler#expected}.
  *
  * <p>Any thread may call; nothing waits, and no handler is called within the call.
  */

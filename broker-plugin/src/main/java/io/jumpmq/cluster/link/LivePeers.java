@@ -3,12 +3,19 @@ package io.jumpmq.cluster.link;
 import io.jumpmq.broker.node.NodeId;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /** The processes at the other ends of open links. One identity is one process, as long as it is alive. Any thread. */
 final class LivePeers {
     private record Live(NodeIdentity peer, int links) {}
 
     private final Map<NodeId, Live> live = new ConcurrentHashMap<>();
+    private final Consumer<NodeId> linked;
+
+    /** @param linked called for each link that is admitted */
+    LivePeers(Consumer<NodeId> linked) {
+        this.linked = linked;
+    }
 
     /**
      * One more link is open to it.
@@ -26,6 +33,7 @@ final class LivePeers {
                     "another process is running as node " + now.peer + ": '" + peer.name()
                             + "' runs on a copy of its data directory and needs an empty one, unless its machine has just lost power: then the old link times out in a few seconds");
         }
+        linked.accept(peer.node());
         return now.links == 1;
     }
 

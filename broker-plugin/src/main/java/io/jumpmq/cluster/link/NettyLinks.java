@@ -53,7 +53,7 @@ public final class NettyLinks implements Links, AutoCloseable {
     private final @Nullable SSLContext tls;
     private final SecureRandom random = new SecureRandom();
     private final AddressLookup addresses = new AddressLookup();
-    private final LivePeers peers = new LivePeers();
+    private final LivePeers peers = new LivePeers(this::linked);
     private final LinkLog log = new LinkLog();
     private final CopySuspicion suspicion = new CopySuspicion();
     private final AtomicLong ignored = new AtomicLong();
@@ -185,6 +185,14 @@ public final class NettyLinks implements Links, AutoCloseable {
         Outgoing caller =
                 outgoing.computeIfAbsent(route, unused -> new Outgoing(route.loop, dialer, new Backoff(random)));
         route.loop.submit(caller::open, handler);
+    }
+
+    private void linked(NodeId peer) {
+        outgoing.forEach((route, caller) -> {
+            if (route.peer.equals(peer)) {
+                route.loop.submit(Outgoing::peerLinked, caller);
+            }
+        });
     }
 
     private void dial(

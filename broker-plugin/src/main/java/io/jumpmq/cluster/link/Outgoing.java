@@ -19,6 +19,9 @@ final class Outgoing {
     private @Nullable OpenLink link;
     private boolean isDialing;
 
+    /** Whether the attempt in flight began before the peer returned, so that its failure does not count. */
+    private boolean isDialOutdated;
+
     Outgoing(Loop loop, Dialer dialer, Backoff backoff) {
         this.loop = loop;
         this.dialer = dialer;
@@ -50,9 +53,19 @@ final class Outgoing {
         return all;
     }
 
+    /** A link to the peer has opened, in either direction and for any service. */
+    void peerLinked() {
+        if (backoff.peerLinked() && link == null) {
+            isDialOutdated = isDialing;
+            waiting.forEach(LaneHandler::expected);
+            goOn();
+        }
+    }
+
     void opened(OpenLink opened) {
         link = opened;
         isDialing = false;
+        isDialOutdated = false;
         goOn();
     }
 
@@ -66,8 +79,12 @@ final class Outgoing {
 
     /** The connection is lost, or could not be had. */
     void closed(String reason) {
-        if (link == null) {
-            backoff.failed(loop.nowMillis());
+        if (isDialOutdated) {
+            isDialOutdated = false;
+            dialer.dial(this);
+            return;
+        } else if (link == null) {
+            backoff.unreachable(loop.nowMillis());
         }
         link = null;
         isDialing = false;

@@ -350,6 +350,11 @@ final class HomeLane implements LaneHandler {
     // What the home says.
 
     @Override
+    public void expected() {
+        link.awaitOpening(this);
+    }
+
+    @Override
     public void opened(Lane lane) {
         if (link.opened(this)) {
             isOpen = true;

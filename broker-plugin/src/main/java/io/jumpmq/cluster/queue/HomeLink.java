@@ -8,12 +8,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one loop reaches the queues of another node: by a lane, and when that is lost by the next. In between the home is unreachable, and nobody waits
- * for it; only at the beginning, when nothing is known, a question may wait for the first lane.
+ * How one loop reaches the queues of another node: by a lane, and when that is lost by the next. Work waits for the first lane, and
+ * for one to a node that has returned. At other times without a lane it fails at once.
  */
 final class HomeLink {
-    /** How long that is: no longer than anybody believes in a link that is silent. */
-    private static final int PATIENCE_MILLIS = Links.SILENCE_MILLIS;
+    /** How long work waits for a lane to open. */
+    private static final int OPENING_MILLIS = Links.SILENCE_MILLIS;
 
     private final Home home;
     private final Links links;
@@ -71,16 +71,23 @@ final class HomeLink {
         HomeLane next = new HomeLane(this, ++lanes);
         if (!hasTried) {
             hasTried = true;
-            lane = next;
-            loop.schedule(() -> loseInterest(next), PATIENCE_MILLIS);
+            awaitOpening(next);
         }
         links.open(home.node(), Links.Service.QUEUES, loop.index(), loop, next);
     }
 
-    private void loseInterest(HomeLane first) {
-        if (lane == first && !first.isOpen()) {
+    /** Lets work wait in a lane that is not open yet. */
+    void awaitOpening(HomeLane pending) {
+        if (lane == null && !pending.isGivenUp()) {
+            lane = pending;
+            loop.schedule(() -> timeOut(pending), OPENING_MILLIS);
+        }
+    }
+
+    private void timeOut(HomeLane pending) {
+        if (lane == pending && !pending.isOpen()) {
             lane = null;
-            first.giveUp();
+            pending.giveUp();
         }
     }
 

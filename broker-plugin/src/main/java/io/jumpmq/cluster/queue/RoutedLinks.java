@@ -39,6 +39,11 @@ public record RoutedLinks(Links links, Function<Loop, RouteVersion> versions) im
 
     private record Handler(LaneHandler handler, RouteVersion version) implements LaneHandler {
         @Override
+        public void expected() {
+            handler.expected();
+        }
+
+        @Override
         public void opened(Lane lane) {
             handler.opened(new RoutedLane(lane, version));
         }

@@ -25,6 +25,23 @@ class PublishFailoverTest extends FailoverScenario {
     }
 
     @Test
+    void aClassicQueueTakesPublishesThroughOtherNodesOnceItsRestartedNodeIsReady() throws IOException {
+        cluster.declare(LEADER, Q, false, Map.of());
+        List<RecordingClient> publishers =
+                List.of(connect().confirming(), connect(THIRD).confirming());
+        for (int restart = 0; restart < 3; restart++) {
+            cluster.crash(LEADER);
+            cluster.run(5_000); // Attempts to reconnect reach their longest pause.
+            cluster.start(LEADER);
+            cluster.await("readiness", () -> cluster.isReady(LEADER));
+            publishers.forEach(publisher -> publisher.publish(Q, List.of("a")));
+            cluster.run(200);
+            publishers.forEach(publisher -> assertThat(publisher.failures()).isEmpty());
+            publishers.forEach(RecordingClient::awaitConfirms);
+        }
+    }
+
+    @Test
     void publishesWithoutConfirmsAreResentInOrderAndCounted() {
         cluster.declareQuorum(Q, Map.of());
         RecordingClient publisher = connect().publish(Q, numbers(0, 3));

@@ -99,7 +99,7 @@ final class Conversation {
         final ByteBuf unread = Unpooled.buffer();
         final Deque<Runnable> deferred = new ArrayDeque<>();
         final List<Recorder> accepted = new ArrayList<>();
-        LivePeers peers = new LivePeers();
+        LivePeers peers = new LivePeers(node -> {});
 
         @Nullable LinkMachine machine;
 

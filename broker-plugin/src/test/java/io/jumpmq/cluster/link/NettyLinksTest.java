@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.jumpmq.app.TestCertificate;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.LinkedNodes.Node;
 import io.jumpmq.cluster.link.Links.Service;
 import io.jumpmq.transport.Tls;
@@ -86,6 +88,39 @@ class NettyLinksTest {
         Listener near = new Listener();
         one.links.open(other.self.node(), Service.QUEUES, 0, one.loops.loops().get(0), near);
         near.expect("different cluster secrets");
+    }
+
+    @Test
+    void aLaneToAnUnreachableNodeIsExpectedOnceThatNodeHasCalled() throws IOException {
+        Node one = nodes.start(1, 0, "secret", null);
+        Node other = nodes.start(2, 0, "secret", null);
+        NodeId peer = other.self.node();
+        Member address = nodes.members.remove(peer);
+        Listener near = new Listener() {
+            @Override
+            public void expected() {
+                nodes.members.put(peer, address);
+            }
+
+            @Override
+            public void closed(String reason) {
+                super.closed(reason);
+                one.links.open(peer, Service.QUEUES, 0, one.loops.loops().get(0), this);
+            }
+        };
+        one.links.open(peer, Service.QUEUES, 0, one.loops.loops().get(0), near);
+        near.expect("closed");
+        AtomicInteger calls = new AtomicInteger();
+        await().until(
+                        () -> { // A single call could fall between two attempts.
+                            other.links.open(
+                                    one.self.node(),
+                                    Service.MEMBERS,
+                                    calls.getAndIncrement(),
+                                    other.loops.catalogLoop(),
+                                    new Listener());
+                            return near.told.contains("opened");
+                        });
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -126,12 +127,15 @@ public final class SimulatedLinks {
 
     private record Route(Object peer, Links.Service service) {}
 
+    private record Attempt(Route route, Runnable dial) {}
+
     private final class Node implements Links {
         private final int place;
         private final Incarnation self;
         private final Simulation.Actor actor = simulation.actor();
         private final Map<Service, LaneAcceptor> acceptors = new EnumMap<>(Service.class);
         private final Map<Route, Backoff> backoffs = new HashMap<>();
+        private final Map<End, Attempt> attempts = new LinkedHashMap<>();
         private final Deque<Runnable> arrivals = new ArrayDeque<>();
         private boolean paused;
         private boolean gone;
@@ -178,16 +182,33 @@ public final class SimulatedLinks {
         private void open(Route route, IntSupplier address, int there, Loop loop, LaneHandler handler) {
             Backoff backoff = backoffs.computeIfAbsent(route, unused -> new Backoff(random));
             End end = new End(this, loop, handler, backoff);
-            actor.schedule(
-                    () -> {
-                        int where = address.getAsInt();
-                        if (where == place) {
-                            end.over(NOBODY);
-                        } else {
-                            new Connection(end, where).dial(route, there);
-                        }
-                    },
-                    backoff.pause(simulation.nowMillis()));
+            Runnable dial = () -> {
+                if (attempts.remove(end) == null) {
+                    return;
+                }
+                int where = address.getAsInt();
+                if (where == place) {
+                    end.over(NOBODY);
+                } else {
+                    new Connection(end, where).dial(route, there);
+                }
+            };
+            attempts.put(end, new Attempt(route, dial));
+            actor.schedule(dial, backoff.pause(simulation.nowMillis()));
+        }
+
+        /** Ends the pauses of attempts to a peer that was unreachable. */
+        void linked(NodeId peer) {
+            List<Route> returned = backoffs.keySet().stream()
+                    .filter(route -> route.peer.equals(peer))
+                    .filter(route -> backoffs.get(route).peerLinked())
+                    .toList();
+            new LinkedHashMap<>(attempts).forEach((end, attempt) -> {
+                if (returned.contains(attempt.route)) {
+                    end.loop.run(end.handler::expected);
+                    actor.execute(attempt.dial);
+                }
+            });
         }
     }
 
@@ -354,6 +375,7 @@ public final class SimulatedLinks {
                 peer = with;
                 openedMillis = simulation.nowMillis();
                 guarded(() -> handler.opened(this));
+                node.linked(with.node());
             }
         }
 
@@ -377,6 +399,8 @@ public final class SimulatedLinks {
                 boolean hasLasted = peer != null && now - openedMillis >= Backoff.SUCCESS_MILLIS;
                 if (backoff != null && (isClosing ? !hasFailed : hasLasted)) {
                     backoff.succeeded();
+                } else if (backoff != null && peer == null) {
+                    backoff.unreachable(now);
                 } else if (backoff != null) {
                     backoff.failed(now);
                 }

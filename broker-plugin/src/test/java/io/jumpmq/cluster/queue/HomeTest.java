@@ -80,6 +80,18 @@ class HomeTest {
     }
 
     @Test
+    void workWaitsForAnExpectedLaneUntilItsTimeout() {
+        node.settle();
+        Loop loop = node.loops().get(0);
+        List.copyOf(lanes).forEach(lane -> lane.closed("connection refused"));
+        assertThat(home.lane(loop)).isNull();
+        lanes.subList(2, 4).forEach(LaneHandler::expected);
+        assertThat(home.lane(loop)).isNotNull();
+        node.advance(Links.SILENCE_MILLIS);
+        assertThat(home.lane(loop)).isNull();
+    }
+
+    @Test
     void anAlarmOutlivesALaneThatDidNotTellOfIt() {
         node.settle();
         ByteBuf alarm = batch(Report.CONGESTION);

@@ -1,0 +1,63 @@
+package io.jumpmq.cluster.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.simulation.NodeStorage;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.simulation.Simulation;
+import java.io.IOException;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** When a loop dials a peer. */
+class OutgoingTest {
+    private final SimulatedNode node = new SimulatedNode(
+            Simulation.inOrder(0), new NodeStorage.Volatile(), new SimulatedNode.Shape(1, 1 << 20, 1 << 20));
+    private int dials;
+    private final Outgoing outgoing =
+            new Outgoing(node.loops().get(0), caller -> dials++, new Backoff(new SplittableRandom(1)));
+    private final Listener handler = new Listener() {
+        @Override
+        public void expected() {
+            told.add("expected");
+        }
+    };
+
+    OutgoingTest() throws IOException {}
+
+    private void failAndOpenAgain() {
+        outgoing.open(handler);
+        outgoing.closed("refused");
+        outgoing.open(handler);
+        handler.told.clear();
+        assertThat(dials).isOne();
+    }
+
+    @Test
+    void aLinkToAnUnreachablePeerEndsThePause() {
+        failAndOpenAgain();
+        outgoing.peerLinked();
+        assertThat(dials).isEqualTo(2);
+        assertThat(handler.told).containsExactly("expected");
+    }
+
+    @Test
+    void anAttemptFromBeforeThePeerReturnedIsRepeatedOnce() {
+        failAndOpenAgain();
+        node.advance(Links.MAX_PAUSE_MILLIS);
+        outgoing.peerLinked();
+        outgoing.closed("timed out");
+        assertThat(dials).isEqualTo(3);
+        outgoing.closed("refused");
+        assertThat(handler.told).containsExactly("expected", "closed: refused");
+    }
+
+    @Test
+    void aLinkDoesNotEndThePauseAfterAFailedLane() {
+        outgoing.laneOver(false);
+        outgoing.open(handler);
+        outgoing.peerLinked();
+        assertThat(dials).isZero();
+        assertThat(handler.told).isEmpty();
+    }
+}
