@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +78,60 @@ class DelayedMessagesTest {
         await("a start", () -> cluster.nodes().stream().allMatch(ClusteredNode::hasBegun));
 
         assertThat(consume(other, "q")).isEqualTo(inDueOrder());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "quorum"})
+    void slowFollowersAfterARestartCauseNoDuplicates(String type) throws IOException {
+        bind(other, "q", Map.of("x-queue-type", type));
+        publish(third, 40, 30_000);
+        cluster.nodes().forEach(ClusteredNode::crash);
+        cluster.run(MINUTE);
+        for (ClusteredNode node : cluster.nodes()) {
+            node.start(null);
+        }
+        for (int steps = 0; restartedLeader() == null; steps++) {
+            assertThat(steps).as("steps until the holding queue has a leader").isLessThan(1_000_000);
+            cluster.runPartly(5);
+        }
+
+        ClusteredNode first = restartedLeader();
+        stallAllBut(first, 3_000);
+        assertThat(first.broker().broker().queues().runs(holding(first)))
+                .as("the queue runs before a follower is in sync")
+                .isFalse();
+        await("a start", () -> cluster.nodes().stream().allMatch(ClusteredNode::hasBegun));
+
+        assertThat(consume(other, "q")).isEqualTo(inDueOrder());
+    }
+
+    @Test
+    void aLeaderThatLosesItsFollowersForAWhileDoesNotReleaseMessagesAgain() {
+        bind(other, "q", QUORUM);
+        CompletableFuture<Void> transfer = other.cluster().transferLeadership(leader.id());
+        await("the catalog's new leader", transfer::isDone); // A stalled one would cause a failover.
+        publish(third, 40, 1_000);
+
+        stallAllBut(leader, 4_000);
+
+        assertThat(consume(other, "q")).isEqualTo(inDueOrder());
+    }
+
+    /** The node that knows that it leads the holding queue in its present incarnation; null if none does. */
+    private ClusteredNode restartedLeader() {
+        return cluster.nodes().stream()
+                .filter(node -> holding(node).replicas().hasLeader())
+                .filter(node -> holding(node).replicas().leader().equals(node.store().incarnation()))
+                .findAny()
+                .orElse(null);
+    }
+
+    private void stallAllBut(ClusteredNode running, long millis) {
+        List<ClusteredNode> stalled =
+                cluster.nodes().stream().filter(node -> node != running).toList();
+        stalled.forEach(node -> node.pause(true));
+        cluster.run(millis);
+        stalled.forEach(node -> node.pause(false));
     }
 
     @Test

@@ -87,11 +87,18 @@ final class Serving {
                     .proposals()
                     .propose(current, Kind.NEW_EPOCH, current.leader().node());
         }
-        if (isCutOff(current) || positionsLeft < RESERVE_POSITIONS / 16) {
+        if (positionsLeft < RESERVE_POSITIONS / 16) {
             stop();
-        } else if (queue == null && !isFenced) {
+        } else if (isCutOff(current)) {
+            stopWhenForwarded();
+        } else if (queue == null && !isFenced && mayStart()) {
             start();
         }
+    }
+
+    /** A holding queue releases all overdue messages at its start, so it waits until their deletion can become safe. */
+    private boolean mayStart() {
+        return !replica.queue().isHolding() || leadership.mayConfirm();
     }
 
     /** A leader that reaches too few replicas stops serving, since another one may lead by now. */
@@ -101,6 +108,18 @@ final class Serving {
             reached += follower.lane().isInReach() ? 1 : 0;
         }
         return reached < current.minimum();
+    }
+
+    /**
+     * A holding queue first waits for the answers to the messages that it has released, which its next start would release again. It has no
+     * consumers that another leader could be waiting for.
+     */
+    private void stopWhenForwarded() {
+        if (replica.queue().isHolding() && isRunning() && !pauseDeadLetters()) {
+            leadership.reviewSoon();
+        } else {
+            stop();
+        }
     }
 
     /** Messages that are known to be damaged are healed first, so that the queue has them in their places. */
