@@ -16,8 +16,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.runtime.QueuePlacement;
-import io.jumpmq.management.api.DelayLog;
-import io.jumpmq.management.api.ElasticLog;
+import io.jumpmq.management.api.QueueEventLog;
 import io.jumpmq.management.api.ReplicationLog;
 import io.jumpmq.management.metrics.AlarmLog;
 import io.jumpmq.management.node.Availability;
@@ -92,8 +91,7 @@ final class RunningBroker implements AutoCloseable {
         this.node = node;
         this.alarms = new AlarmLog(node);
         node.broker().listen(new ReplicationLog(node));
-        node.broker().queues().reportTo(ElasticLog::log);
-        node.broker().queues().reportRetriesTo(DelayLog::retrying);
+        node.broker().queues().reportTo(QueueEventLog::log);
         this.pluginsDirectory = settings.pluginsDirectory;
         this.authenticator = settings.authenticator(node.broker(), guard);
         this.server = new AmqpServer(

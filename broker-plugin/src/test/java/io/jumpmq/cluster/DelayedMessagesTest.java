@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
@@ -121,7 +122,8 @@ class DelayedMessagesTest {
     private ClusteredNode restartedLeader() {
         return cluster.nodes().stream()
                 .filter(node -> holding(node).replicas().hasLeader())
-                .filter(node -> holding(node).replicas().leader().equals(node.store().incarnation()))
+                .filter(node ->
+                        holding(node).replicas().leader().equals(node.store().incarnation()))
                 .findAny()
                 .orElse(null);
     }
@@ -150,12 +152,12 @@ class DelayedMessagesTest {
         bind(other, "up", Map.of());
         bind(third, "down", Map.of());
         publish(leader, 40, 10_000);
-        List<String> reported = new ArrayList<>();
-        leader.broker().broker().queues().reportRetriesTo((exchange, queue) -> reported.add(queue));
+        List<QueueEvent> reported = new ArrayList<>();
+        leader.broker().broker().queues().reportTo((queue, event) -> reported.add(event));
         third.crash();
 
         assertThat(consume(other, "up")).isEqualTo(inDueOrder());
-        assertThat(reported).containsExactly("down");
+        assertThat(reported).containsExactly(new QueueEvent.Retrying("exchange 'later' in vhost '/'", "down"));
         assertThat(holding(leader).port().figures().ready()).isEqualTo(40);
         third.start(null);
         await("a start", third::hasBegun);

@@ -2,6 +2,7 @@ package io.jumpmq.broker.elastic;
 
 import io.jumpmq.broker.exchange.KeySource;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.hash.ElasticHash;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.function.Consumer;
@@ -19,7 +20,7 @@ public final class KeySpread {
     private final int buckets;
     private final KeySource source;
     private final boolean isByGroup;
-    private final Consumer<ElasticEvent> events;
+    private final Consumer<QueueEvent> events;
 
     private long withoutKey;
     private int crowdedBucket = -1;
@@ -31,7 +32,7 @@ public final class KeySpread {
     private int lead;
     private long withoutKeyBefore;
 
-    public KeySpread(ElasticSettings settings, Consumer<ElasticEvent> events) {
+    public KeySpread(ElasticSettings settings, Consumer<QueueEvent> events) {
         this.buckets = settings.buckets();
         this.source = new KeySource(settings.hashHeader(), settings.hashProperty());
         this.isByGroup = ElasticSettings.GROUP_ID.equals(settings.hashProperty());
@@ -57,7 +58,7 @@ public final class KeySpread {
         crowdedBucket = lead >= CROWDED_LEAD ? candidate : -1;
         if (crowdedBucket >= 0 && nowMillis >= quietUntilMillis) {
             quietUntilMillis = nowMillis + WARNING_INTERVAL_MILLIS;
-            events.accept(new ElasticEvent.Crowded(
+            events.accept(new QueueEvent.Crowded(
                     crowdedBucket, source.toString(), withoutKey - withoutKeyBefore >= CROWDED_LEAD));
         }
         votes = 0;

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.elastic;
 
+import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.RingFormatException;
 import java.util.HashMap;
@@ -17,7 +18,7 @@ public final class Roster {
     private static final long SAVE_INTERVAL_MILLIS = 1_000;
 
     private final Consumer<byte[]> tables;
-    private final Consumer<ElasticEvent> events;
+    private final Consumer<QueueEvent> events;
 
     /** The members that have a consumer, by id, in the order in which they came. */
     private final Map<String, MemberOptions> connected = new LinkedHashMap<>();
@@ -32,7 +33,7 @@ public final class Roster {
     private long savedAtMillis = NOW;
 
     /** @param tables receives the encoded assignment after a change, at most once a second */
-    public Roster(ElasticSettings settings, Consumer<byte[]> tables, Consumer<ElasticEvent> events) {
+    public Roster(ElasticSettings settings, Consumer<byte[]> tables, Consumer<QueueEvent> events) {
         this.settings = settings;
         this.tables = tables;
         this.events = events;
@@ -120,7 +121,7 @@ public final class Roster {
         reviewAtMillis = nextExpiryMillis();
         if (!assignment.members().equals(before.members())) {
             saveAtMillis = Math.max(nowMillis, savedAtMillis + SAVE_INTERVAL_MILLIS);
-            events.accept(new ElasticEvent.Reassigned(before, assignment));
+            events.accept(new QueueEvent.Reassigned(before, assignment));
         }
     }
 

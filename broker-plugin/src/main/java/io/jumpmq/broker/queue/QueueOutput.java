@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.ElasticEvent;
+import io.jumpmq.metrics.QueueEvent;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +57,7 @@ public interface QueueOutput {
     }
 
     /** An elastic queue has something for the operator's log. */
-    default void report(ElasticEvent event) {}
+    default void report(QueueEvent event) {}
 
     /** The queue should be deleted. Said once each time it falls out of use; it works on until it is deleted. */
     void unused(UnusedReason reason);

@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.metrics.DropReason;
+import io.jumpmq.metrics.QueueEvent;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -100,7 +101,7 @@ final class DelayedPublisher implements DelayOutput {
             failed.add(target);
             if (loop.nowMillis() >= quietUntilMillis) {
                 quietUntilMillis = loop.nowMillis() + REPORT_INTERVAL_MILLIS;
-                context.queues().reportRetry(exchange, target.name());
+                context.queues().report(queue, new QueueEvent.Retrying(exchange.toString(), target.name()));
             }
         }
 

@@ -4,7 +4,6 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.elastic.ElasticEvent;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.DeadLetter;
 import io.jumpmq.broker.queue.DeathReason;
@@ -20,6 +19,7 @@ import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.UnusedReason;
 import io.jumpmq.broker.runtime.DeathCounters.Strategy;
 import io.jumpmq.metrics.DropReason;
+import io.jumpmq.metrics.QueueEvent;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -173,7 +173,7 @@ final class LocalOutput implements QueueOutput {
     }
 
     @Override
-    public void report(ElasticEvent event) {
+    public void report(QueueEvent event) {
         context.queues().report(queue, event);
     }
 

@@ -3,7 +3,6 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.catalog.CatalogActor;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.elastic.ElasticEvent;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
@@ -15,6 +14,7 @@ import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.WriteBehind;
 import io.jumpmq.metrics.NodeCounters;
+import io.jumpmq.metrics.QueueEvent;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,8 +40,7 @@ public final class QueueRegistry {
     private volatile boolean isExpirySuspended;
     private volatile int defaultDeliveryLimit = Integer.MAX_VALUE;
     private volatile ConsumerExit consumerExit = ConsumerExit.LEFT;
-    private volatile BiConsumer<QueueRecord, ElasticEvent> elasticEvents = (queue, event) -> {};
-    private volatile BiConsumer<ExchangeRecord, String> delayedRetries = (exchange, destination) -> {};
+    private volatile BiConsumer<QueueRecord, QueueEvent> events = (queue, event) -> {};
 
     /** A registry without queues. */
     public QueueRegistry(
@@ -205,22 +204,13 @@ public final class QueueRegistry {
         return defaultDeliveryLimit;
     }
 
-    /** Sets the receiver of what elastic queues report. It is called on their loops. */
-    public void reportTo(BiConsumer<QueueRecord, ElasticEvent> receiver) {
-        elasticEvents = receiver;
+    /** Sets the receiver of what queues report. It is called on their loops. */
+    public void reportTo(BiConsumer<QueueRecord, QueueEvent> receiver) {
+        events = receiver;
     }
 
-    void report(QueueRecord queue, ElasticEvent event) {
-        elasticEvents.accept(queue, event);
-    }
-
-    /** Sets the receiver of delayed exchanges that must retry a queue, with that queue's name. It runs on a queue's loop. */
-    public void reportRetriesTo(BiConsumer<ExchangeRecord, String> receiver) {
-        delayedRetries = receiver;
-    }
-
-    void reportRetry(ExchangeRecord exchange, String destination) {
-        delayedRetries.accept(exchange, destination);
+    void report(QueueRecord queue, QueueEvent event) {
+        events.accept(queue, event);
     }
 
     /** Writes every persistent message at once, without waiting for a quick acknowledgement. Before clients connect. */

@@ -3,11 +3,11 @@ package io.jumpmq.broker.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.elastic.ElasticEvent;
 import io.jumpmq.broker.elastic.ElasticSettings;
 import io.jumpmq.broker.elastic.ElasticSnapshot;
 import io.jumpmq.broker.elastic.ElasticSnapshot.State;
 import io.jumpmq.broker.elastic.MemberOptions;
+import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;
 import java.util.ArrayList;
 import java.util.List;
@@ -313,14 +313,14 @@ class ElasticQueueTest {
         int bucket = snapshot().longest(1).get(0).number();
         assertThat(snapshot().figures().withoutKey()).isEqualTo(3_000);
         assertThat(snapshot().figures().crowdedBucket()).isEqualTo(bucket);
-        assertThat(test.output.events).containsExactly(new ElasticEvent.Crowded(bucket, "header tenant", true));
+        assertThat(test.output.events).containsExactly(new QueueEvent.Crowded(bucket, "header tenant", true));
     }
 
     @Test
     void aBucketIsCrowdedOnlyWhileItGetsNearlyAllMessages() {
         IntStream.range(0, 1_000).forEach(i -> publish(i % 20 == 0 ? "k" + i : "hot", ""));
         int bucket = snapshot().locate("hot".getBytes(UTF_8)).number();
-        assertThat(test.output.events).containsExactly(new ElasticEvent.Crowded(bucket, "routing key", false));
+        assertThat(test.output.events).containsExactly(new QueueEvent.Crowded(bucket, "routing key", false));
 
         IntStream.range(0, 1_000).forEach(i -> publish(i % 2 == 0 ? "k" + i : "hot", ""));
         assertThat(snapshot().figures().crowdedBucket()).isEqualTo(-1);

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.ElasticEvent;
+import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -11,7 +11,7 @@ final class RecordingOutput implements QueueOutput {
 
     final List<QueueEntry> deadEntries = new ArrayList<>();
     final List<UnusedReason> unused = new ArrayList<>();
-    final List<ElasticEvent> events = new ArrayList<>();
+    final List<QueueEvent> events = new ArrayList<>();
 
     long keepBytes = Long.MAX_VALUE;
     int defaultDeliveryLimit = Integer.MAX_VALUE;
@@ -34,7 +34,7 @@ final class RecordingOutput implements QueueOutput {
     }
 
     @Override
-    public void report(ElasticEvent event) {
+    public void report(QueueEvent event) {
         events.add(event);
     }
 

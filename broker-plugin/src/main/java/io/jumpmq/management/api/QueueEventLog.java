@@ -1,6 +1,6 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.elastic.ElasticEvent;
+import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.Assignment.Member;
 import java.util.ArrayList;
@@ -10,25 +10,31 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs what elastic queues report: one line for each reassignment, and a warning if nearly all messages fall into one bucket. */
-public final class ElasticLog {
-    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.elastic");
+/** Logs what queues report, one line for each event. */
+public final class QueueEventLog {
+    private static final Logger ELASTIC = LoggerFactory.getLogger("jumpmq.elastic");
+    private static final Logger SERVER = LoggerFactory.getLogger("jumpmq.server");
     private static final int MAX_CAUSES = 5;
 
-    private ElasticLog() {}
+    private QueueEventLog() {}
 
     /** Logs an event. The queue's {@code toString} names it. */
-    public static void log(Object queue, ElasticEvent event) {
-        if (event instanceof ElasticEvent.Reassigned change) {
-            LOG.info("{}: {}", queue, describe(change.before(), change.after()));
-        } else if (event instanceof ElasticEvent.Crowded crowded) {
-            LOG.warn(
+    public static void log(Object queue, QueueEvent event) {
+        if (event instanceof QueueEvent.Reassigned change) {
+            ELASTIC.info("{}: {}", queue, describe(change.before(), change.after()));
+        } else if (event instanceof QueueEvent.Crowded crowded) {
+            ELASTIC.warn(
                     "{}: nearly all messages fall into bucket {}, so one consumer gets them all: they have {} {}."
                             + " Give the messages different keys, or declare the queue with another x-hash-header or x-hash-property",
                     queue,
                     crowded.bucket(),
                     crowded.lacksKeys() ? "no" : "the same",
                     crowded.source());
+        } else if (event instanceof QueueEvent.Retrying retrying) {
+            SERVER.warn(
+                    "{}: queue '{}' is full or down, so its due messages wait and are retried every second",
+                    retrying.exchange(),
+                    retrying.destination());
         }
     }
 

@@ -5,22 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.ring.Assignment;
 import org.junit.jupiter.api.Test;
 
-class ElasticLogLineTest {
+class QueueEventLogTest {
     private final Assignment one = Assignment.empty(16).join("a", 1, true);
     private final Assignment two = one.join("b", 1, true);
 
     @Test
     void namesTheCauseAndTheShareThatMoved() {
         Assignment left = two.leave("b", 1);
-        assertThat(ElasticLog.describe(one, two))
+        assertThat(QueueEventLog.describe(one, two))
                 .isEqualTo("member 'b' joined with weight 1; 50.0 % of keys moved (8 of 16 buckets); members now: 2");
-        assertThat(ElasticLog.describe(two, two.join("b", 3, true)))
+        assertThat(QueueEventLog.describe(two, two.join("b", 3, true)))
                 .startsWith("member 'b' changed weight from 1 to 3; 25.0 %");
-        assertThat(ElasticLog.describe(two, left))
+        assertThat(QueueEventLog.describe(two, left))
                 .startsWith("member 'b' left; 50.0 %")
                 .endsWith("members now: 1");
-        assertThat(ElasticLog.describe(left, two)).startsWith("member 'b' returned with weight 1; 50.0 %");
-        assertThat(ElasticLog.describe(left, one)).startsWith("member 'b' was forgotten; 0.0 %");
+        assertThat(QueueEventLog.describe(left, two)).startsWith("member 'b' returned with weight 1; 50.0 %");
+        assertThat(QueueEventLog.describe(left, one)).startsWith("member 'b' was forgotten; 0.0 %");
     }
 
     @Test
@@ -29,6 +29,7 @@ class ElasticLogLineTest {
         for (int i = 0; i < 100; i++) {
             edit.join("m" + i, 1, false);
         }
-        assertThat(ElasticLog.describe(one, edit.apply())).contains("'m4' joined with weight 1 and 95 more changes;");
+        assertThat(QueueEventLog.describe(one, edit.apply()))
+                .contains("'m4' joined with weight 1 and 95 more changes;");
     }
 }
