@@ -7,7 +7,9 @@ import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.cluster.link.LinkSockets;
 import io.jumpmq.cluster.router.RouterWiring;
 import io.jumpmq.transport.EventLoops;
+import io.jumpmq.transport.RecordBatcher;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.EventLoop;
 import io.netty.channel.ServerChannel;
 import java.net.InetSocketAddress;
@@ -29,6 +31,11 @@ public record ClusterSockets(EventLoops all) implements LinkSockets {
     @Override
     public @Nullable Coalescing coalescing(Loop loop) {
         return all.coalescing(loop);
+    }
+
+    @Override
+    public ChannelHandler newRecordBatcher() {
+        return new RecordBatcher();
     }
 
     @Override

@@ -61,6 +61,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
     private final Set<Channel> awaitingHeader = ConcurrentHashMap.newKeySet();
     private final Map<Long, ConnectionHandler> byNumber = new ConcurrentHashMap<>();
     private final List<Channel> listeners = new ArrayList<>();
+    private final List<TlsAcceptor> acceptors = new ArrayList<>();
     private volatile boolean isPaused;
 
     /**
@@ -101,6 +102,10 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
      * @throws IOException when the address cannot be had
      */
     public int listen(InetSocketAddress address, @Nullable Tls tls, boolean proxied) throws IOException {
+        TlsAcceptor acceptor = tls == null ? null : new TlsAcceptor(tls);
+        if (acceptor != null) {
+            acceptors.add(acceptor);
+        }
         ChannelFuture bound = new ServerBootstrap()
                 .group(loops.group())
                 .channel(EventLoops.serverChannel())
@@ -115,9 +120,9 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
                     @Override
                     protected void initChannel(Channel channel) {
                         if (proxied) {
-                            acceptProxied(channel, tls);
+                            acceptProxied(channel, acceptor);
                         } else {
-                            accept(channel, tls);
+                            accept(channel, acceptor);
                         }
                     }
                 })
@@ -158,7 +163,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
         return true;
     }
 
-    private void acceptProxied(Channel channel, @Nullable Tls tls) {
+    private void acceptProxied(Channel channel, @Nullable TlsAcceptor tls) {
         if (admits(channel)) {
             awaitingHeader.add(channel);
             channel.closeFuture().addListener(closed -> awaitingHeader.remove(channel));
@@ -169,12 +174,12 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
         }
     }
 
-    private void accept(Channel channel, @Nullable Tls tls) {
+    private void accept(Channel channel, @Nullable TlsAcceptor tls) {
         if (!admits(channel)) {
             return;
         }
         if (tls != null) {
-            channel.pipeline().addLast(tls.newServerHandler());
+            tls.secure(channel);
         }
         long number = ids.incrementAndGet();
         ConnectionHandler connection = new ConnectionHandler(
@@ -232,6 +237,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
             connections.forEach(ConnectionHandler::cutOff);
             haveEnded();
         }
+        acceptors.forEach(TlsAcceptor::close);
     }
 
     private boolean haveEnded() {

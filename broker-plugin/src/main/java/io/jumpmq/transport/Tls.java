@@ -1,12 +1,12 @@
 package io.jumpmq.transport;
 
 import io.jumpmq.transport.TlsSettings.ClientCertificate;
-import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.KeyStore.PrivateKeyEntry;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -36,7 +36,11 @@ public final class Tls {
 
     /** One consistent state of the files. */
     private record Loaded(
-            List<PemFile> files, Chain own, @Nullable Chain authorities, SSLContext context) {
+            List<PemFile> files,
+            Chain own,
+            PrivateKeyEntry identity,
+            @Nullable Chain authorities,
+            SSLContext context) {
         Instant expiry() {
             return own.certificates.get(0).getNotAfter().toInstant();
         }
@@ -102,8 +106,9 @@ public final class Tls {
             SSLContext context = SSLContext.getInstance("TLS");
             TrustManager peers =
                     new PeerVerifier(authorities == null ? null : authorities.certificates, settings.depth());
-            context.init(keyManagers(key, own), new TrustManager[] {peers}, null);
-            return new Loaded(files, own, authorities, context);
+            PrivateKeyEntry identity = new PrivateKeyEntry(key, own.certificates.toArray(X509Certificate[]::new));
+            context.init(keyManagers(identity), new TrustManager[] {peers}, null);
+            return new Loaded(files, own, identity, authorities, context);
         } catch (GeneralSecurityException | IOException e) {
             throw PemFile.unusable(
                     own.file, "each certificate in the file must be followed by its issuer's: " + e.getMessage(), e);
@@ -114,11 +119,11 @@ public final class Tls {
         return new Chain(file.path(), file.certificates());
     }
 
-    private static KeyManager[] keyManagers(PrivateKey key, Chain own) throws GeneralSecurityException, IOException {
+    private static KeyManager[] keyManagers(PrivateKeyEntry identity) throws GeneralSecurityException, IOException {
         char[] noPassword = {};
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
-        store.setKeyEntry("own", key, noPassword, own.certificates.toArray(X509Certificate[]::new));
+        store.setKeyEntry("own", identity.getPrivateKey(), noPassword, identity.getCertificateChain());
         KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         factory.init(store, noPassword);
         return factory.getKeyManagers();
@@ -161,10 +166,20 @@ public final class Tls {
         return loaded.authorities;
     }
 
-    SslHandler newServerHandler() {
-        SSLEngine engine = context.createSSLEngine();
+    TlsSettings settings() {
+        return settings;
+    }
+
+    /** The key with its chain. Each reload makes a new instance. */
+    PrivateKeyEntry identity() {
+        return loaded.identity;
+    }
+
+    /** The versions and cipher suites that Java's security policy enables. */
+    SSLParameters permitted() {
+        SSLEngine engine = loaded.context.createSSLEngine();
         engine.setUseClientMode(false);
-        return new SslHandler(engine);
+        return engine.getSSLParameters();
     }
 
     /** Its engines have the {@link #parameters} and the latest certificates. */

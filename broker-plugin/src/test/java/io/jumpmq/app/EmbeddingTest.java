@@ -4,10 +4,13 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.transport.Openssl;
+import io.jumpmq.transport.Tls;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -40,15 +43,21 @@ class EmbeddingTest {
         /** Exits with 0 if all is well. */
         @SuppressWarnings("SystemOut")
         public static void main(String[] arguments) throws Exception {
+            Path certificate = Path.of(arguments[1]);
+            Tls tls = Tls.load(certificate, Path.of(arguments[2]), certificate, false, false);
+            InetAddress loopback = InetAddress.getLoopbackAddress();
             try (JumpMq broker = JumpMq.builder()
                     .host("127.0.0.1")
                     .port(0)
+                    .listen(new InetSocketAddress(loopback, 0), tls)
                     .management(0)
                     .prometheus(0)
                     .dataDirectory(Path.of(arguments[0]))
                     .start()) {
                 broker.addVhost("v");
-                System.out.println(greeting(broker.port()));
+                System.out.println(greeting(new Socket(loopback, broker.port())));
+                int secure = broker.listeners().get(1).address().getPort();
+                System.out.println(greeting(tls.context().getSocketFactory().createSocket(loopback, secure)));
                 System.out.println(status(broker.managementPort(), "PUT", "/api/queues/%2F/q", "{\"durable\":true}"));
                 System.out.println(status(broker.managementPort(), "GET", "/api/overview", ""));
                 System.out.println(status(broker.prometheusPort(), "GET", "/metrics", ""));
@@ -56,8 +65,8 @@ class EmbeddingTest {
         }
 
         /** The first frame that the broker answers with: a method on channel 0. */
-        private static String greeting(int port) throws IOException {
-            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        private static String greeting(Socket socket) throws IOException {
+            try (socket) {
                 socket.getOutputStream().write("AMQP\0\0\u0009\u0001".getBytes(US_ASCII));
                 InputStream in = socket.getInputStream();
                 return "frame " + in.read() + " channel " + in.read() + in.read();
@@ -80,6 +89,7 @@ class EmbeddingTest {
         return OPTIONAL.matcher(Files.readString(Path.of("pom.xml")))
                 .results()
                 .map(match -> match.group(1))
+                .distinct()
                 .toList();
     }
 
@@ -103,19 +113,25 @@ class EmbeddingTest {
                         "amqp-client",
                         "HdrHistogram",
                         "nimbus-jose-jwt",
-                        "bcpkix-jdk18on");
+                        "bcpkix-jdk18on",
+                        "netty-tcnative-classes",
+                        "netty-tcnative-boringssl-static");
+        Openssl openssl = new Openssl(folder);
+        openssl.selfSigned("server");
         Process application = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
                         classPathWithout(optional),
                         Application.class.getName(),
-                        folder.resolve("data").toString())
+                        folder.resolve("data").toString(),
+                        openssl.file("server.crt").toString(),
+                        openssl.file("server.key").toString())
                 .redirectError(folder.resolve("err").toFile())
                 .start();
         String output = new String(application.getInputStream().readAllBytes(), UTF_8);
         assertThat(application.waitFor())
                 .as(Files.readString(folder.resolve("err")))
                 .isZero();
-        assertThat(output.lines()).containsExactly("frame 1 channel 00", "201", "200", "200");
+        assertThat(output.lines()).containsExactly("frame 1 channel 00", "frame 1 channel 00", "201", "200", "200");
     }
 }

@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A client with and without trust, on a listener with TLS. The certificate is made for this test alone. */
 class TlsTest {
@@ -38,6 +40,16 @@ class TlsTest {
     private static Path directory;
 
     private static TestCertificate server;
+
+    /** A listener that asks for client certificates uses Java's TLS. */
+    enum Provider {
+        BORING_SSL,
+        JAVA;
+
+        Tls tls() throws IOException {
+            return Tls.load(server.certificate(), server.key(), server.certificate(), this == JAVA, false);
+        }
+    }
 
     @BeforeAll
     static void makeCertificate() throws Exception {
@@ -60,9 +72,10 @@ class TlsTest {
         return factory;
     }
 
-    @Test
-    void aClientThatTrustsTheCertificatePublishesAndGets() throws Exception {
-        try (JumpMq broker = start(server.tls());
+    @ParameterizedTest
+    @EnumSource
+    void aClientThatTrustsTheCertificatePublishesAndGets(Provider provider) throws Exception {
+        try (JumpMq broker = start(provider.tls());
                 Connection connection = trusting(broker.port()).newConnection();
                 Channel channel = connection.createChannel()) {
             String queue = channel.queueDeclare().getQueue();
@@ -74,12 +87,28 @@ class TlsTest {
         }
     }
 
-    @Test
-    void soDoesAClientOfAmqp10() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    @SuppressWarnings("deprecation") // Applications still use it.
+    void theNioClientConnectsWithTls12(Provider provider) throws Exception {
+        try (JumpMq broker = start(provider.tls())) {
+            ConnectionFactory factory = trusting(broker.port());
+            factory.useNio();
+            factory.getNioParams()
+                    .setSslEngineConfigurator(engine -> engine.setEnabledProtocols(new String[] {"TLSv1.2"}));
+            try (Connection connection = factory.newConnection()) {
+                assertThat(connection.createChannel().isOpen()).isTrue();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void soDoesAClientOfAmqp10(Provider provider) throws Exception {
         ConnectionOptions options =
                 new ConnectionOptions().user("guest").password("guest").sslEnabled(true);
         options.sslOptions().sslContextOverride(server.trust());
-        try (JumpMq broker = start(server.tls());
+        try (JumpMq broker = start(provider.tls());
                 Connection connection = trusting(broker.port()).newConnection();
                 Channel channel = connection.createChannel();
                 Client client = Client.create()) {
@@ -94,9 +123,10 @@ class TlsTest {
         }
     }
 
-    @Test
-    void aClientWithoutTrustTurnsAway() throws Exception {
-        try (JumpMq broker = start(server.tls())) {
+    @ParameterizedTest
+    @EnumSource
+    void aClientWithoutTrustTurnsAway(Provider provider) throws Exception {
+        try (JumpMq broker = start(provider.tls())) {
             ConnectionFactory factory = new ConnectionFactory();
             factory.setHost("localhost");
             factory.setPort(broker.port());
@@ -112,9 +142,10 @@ class TlsTest {
         }
     }
 
-    @Test
-    void theLastWordsReachAClientThatHasMuchOnItsWay() throws Exception {
-        try (JumpMq broker = start(server.tls())) {
+    @ParameterizedTest
+    @EnumSource
+    void theLastWordsReachAClientThatHasMuchOnItsWay(Provider provider) throws Exception {
+        try (JumpMq broker = start(provider.tls())) {
             for (int i = 0; i < 20; i++) {
                 try (Socket socket = server.trust().getSocketFactory().createSocket("localhost", broker.port())) {
                     socket.setSoTimeout(Timeouts.MILLIS);
@@ -127,9 +158,10 @@ class TlsTest {
         }
     }
 
-    @Test
-    void aCloseNotifyEndsTheConnectionThoughItsSocketStaysOpen() throws Exception {
-        try (JumpMq broker = start(server.tls());
+    @ParameterizedTest
+    @EnumSource
+    void aCloseNotifyEndsTheConnectionThoughItsSocketStaysOpen(Provider provider) throws Exception {
+        try (JumpMq broker = start(provider.tls());
                 Socket plain = new Socket("localhost", broker.port()) {
                     @Override
                     public void shutdownOutput() {} // Java's TLS would send a FIN as well.

@@ -285,6 +285,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         handOver(); // What was said before is not encrypted.
         context().flush();
         context().pipeline().addBefore(context().name(), null, new SslHandler(links.tlsEngine(caller != null)));
+        context().pipeline().addBefore(context().name(), null, links.sockets().newRecordBatcher());
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.jumpmq.cluster.link;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.broker.loop.Loop;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.EventLoop;
 import io.netty.channel.ServerChannel;
 import java.util.List;
@@ -18,6 +19,9 @@ public interface LinkSockets {
 
     /** What is told of how much each read brings; null: nothing is. */
     @Nullable Coalescing coalescing(Loop loop);
+
+    /** A handler that joins the decrypted records of a socket read into one buffer. */
+    ChannelHandler newRecordBatcher();
 
     Class<? extends ServerChannel> serverChannel();
 

@@ -1,0 +1,71 @@
+package io.jumpmq.transport;
+
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
+import java.security.KeyStore.PrivateKeyEntry;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Adds TLS to the connections of an AMQP listener: BoringSSL where possible, otherwise Java's. A native context is freed when the
+ * certificate has been replaced, or the listener closed, and its last connection has ended. Thread-safe.
+ */
+final class TlsAcceptor implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
+
+    private final Tls tls;
+    private PrivateKeyEntry identity;
+
+    /** Made from {@link #identity}; null: connections use Java's TLS. */
+    private @Nullable SslContext boringSsl;
+
+    private String provider = "";
+
+    TlsAcceptor(Tls tls) {
+        this.tls = tls;
+        this.identity = tls.identity();
+        chooseProvider();
+    }
+
+    private void chooseProvider() {
+        String chosen = "BoringSSL";
+        try {
+            boringSsl = BoringSsl.serverContext(tls.settings(), identity, tls.permitted());
+        } catch (SSLException | LinkageError e) { // An application may bring a version that does not fit Netty's.
+            chosen = "Java's TLS (" + e.getMessage() + ")";
+        }
+        if (!chosen.equals(provider)) {
+            provider = chosen;
+            LOG.info("AMQPS with the certificate {} uses {}", tls.certificates().file(), chosen);
+        }
+    }
+
+    /** Appends the handlers, with the latest certificate. */
+    synchronized void secure(Channel channel) {
+        PrivateKeyEntry latest = tls.identity();
+        if (latest != identity) {
+            identity = latest;
+            close();
+            chooseProvider();
+        }
+        if (boringSsl != null) {
+            channel.pipeline().addLast(boringSsl.newHandler(channel.alloc())); // Decrypts a whole read at once.
+        } else {
+            SSLEngine engine = tls.context().createSSLEngine();
+            engine.setUseClientMode(false);
+            channel.pipeline().addLast(new SslHandler(engine), new RecordBatcher());
+        }
+    }
+
+    /** Open connections are not affected. */
+    @Override
+    public synchronized void close() {
+        ReferenceCountUtil.release(boringSsl);
+        boringSsl = null;
+    }
+}
