@@ -38,6 +38,8 @@ final class CatchUp {
     /** Any thread may read. */
     private long bytesLeft;
 
+    private long growthBytes;
+
     CatchUp(Leadership leadership, FollowerSession follower) {
         this.leadership = leadership;
         this.follower = follower;
@@ -102,6 +104,7 @@ final class CatchUp {
         } else if (isLacking(message.position())) {
             highest = Math.max(highest, message.position());
             bytesLeft += message.message().bodyBytes();
+            growthBytes += message.message().footprint();
         } else {
             follower.send(message);
         }
@@ -122,6 +125,13 @@ final class CatchUp {
 
     long bytesLeft() {
         return Math.max(0, bytesLeft);
+    }
+
+    /** The size of the new messages that the follower has missed since the last call. */
+    long takeGrowthBytes() {
+        long bytes = growthBytes;
+        growthBytes = 0;
+        return bytes;
     }
 
     /** Reads and sends the next messages, and reports how many bytes it sent. */

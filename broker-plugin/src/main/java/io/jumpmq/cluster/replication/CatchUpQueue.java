@@ -49,7 +49,8 @@ final class CatchUpQueue {
             waiting.remove();
             if (!next.isOver()) {
                 reads++;
-                next.step(this::sent);
+                long began = shared.loop.nanoTime();
+                next.step(bytes -> sent(bytes, next.takeGrowthBytes(), shared.loop.nanoTime() - began));
             }
         }
     }
@@ -68,10 +69,10 @@ final class CatchUpQueue {
         return delay > 0;
     }
 
-    private void sent(long bytes) {
+    private void sent(long bytes, long growthBytes, long readNanos) {
         reads--;
         if (bytes > 0) {
-            shared.catchUpRate.sent(bytes, shared.loop.nowMillis());
+            shared.catchUpRate.sent(bytes, growthBytes, readNanos, shared.loop.nowMillis());
             inFlight.add(new Sent(lane.requestFlush(), bytes));
             inFlightBytes += bytes;
         }
