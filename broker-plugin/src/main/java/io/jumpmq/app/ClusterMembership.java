@@ -155,11 +155,11 @@ final class ClusterMembership implements Membership {
     @Override
     public void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
             throws IOException {
-        begun.complete(null);
         broker.commands().replicateQueues(settings.replication().groupSize());
         queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
         WarmUp.run();
-        queues.serve(broker, self.name());
+        queues.serve(broker, self.name()); // Before any link opens, since the peer then opens its lanes.
+        begun.complete(null);
         RunningBroker.onLoop(catalogLoop, () -> {
             node.share(broker);
             node.watch(RouterHost.withLeased(connections, () -> routers));
