@@ -30,7 +30,7 @@ final class LoopSockets implements IoHandler {
 
     private final IoHandler selector;
     private final Consumer<Throwable> onFatal;
-    private final Coalescing coalescing = new Coalescing(PAUSE_NANOS, FULL_BATCH_BYTES);
+    private final Coalescing coalescing = new Coalescing(PAUSE_NANOS, 4 * PAUSE_NANOS, FULL_BATCH_BYTES);
     private final Set<Registration> registrations = new HashSet<>();
 
     /** Whose selector has these sockets. */

@@ -6,7 +6,7 @@ package io.jumpmq.broker.loop;
  * that is saved when ten come in one batch. But whoever waits for an answer before he goes on gains nothing by it and would lose
  * time. So pausing is tried, measured, and kept only while it pays: rounds find at least {@value #GAIN} times as much, and no
  * less comes in per second. Each {@link Source} is measured by what it brings without pauses, so that one's bulk does not hide that
- * another is held up.
+ * another is held up. A pause that pays grows while the load is heavy enough for a longer one to fill a batch.
  *
  * <p>Not thread-safe; belongs to the thread. It has no clock of its own.
  */
@@ -26,9 +26,15 @@ public final class Coalescing {
     private static final int MAX_WINDOWS_BETWEEN_TRIALS = 256;
 
     private final long pauseNanos;
+    private final long maxPauseNanos;
     private final long fullBatch;
 
     private boolean pausing;
+    private long currentPause;
+
+    /** Lowered for the rest of a trial when a longer pause has not paid. */
+    private long ceiling;
+
     private long windowStart;
     private int rounds;
     private int finds;
@@ -60,7 +66,13 @@ public final class Coalescing {
      * @param fullBatch a find as large as this is a batch worth its round
      */
     public Coalescing(long pauseNanos, long fullBatch) {
+        this(pauseNanos, pauseNanos, fullBatch);
+    }
+
+    /** The same, with a pause that may double until it reaches {@code maxPauseNanos}. */
+    public Coalescing(long pauseNanos, long maxPauseNanos, long fullBatch) {
         this.pauseNanos = pauseNanos;
+        this.maxPauseNanos = maxPauseNanos;
         this.fullBatch = fullBatch;
     }
 
@@ -96,7 +108,7 @@ public final class Coalescing {
         } else if (rounds == 0) {
             windowStart = nowNanos;
         }
-        return pausing ? pauseNanos : 0;
+        return pausing ? currentPause : 0;
     }
 
     private void begin(long nowNanos) {
@@ -116,8 +128,10 @@ public final class Coalescing {
         if (pausing) {
             pausedWindows++;
             boolean pays = plainFinds >= GAIN * finds && perNano >= MIN_RATE * plainPerNano;
-            patience = pays ? 1 : Math.min(2 * patience, MAX_WINDOWS_BETWEEN_TRIALS);
-            if (!pays || pausedWindows == WINDOWS_UNTIL_DOUBTED) {
+            boolean goesOn = pays || currentPause > pauseNanos;
+            adjustPause(pays, perFind);
+            patience = goesOn ? 1 : Math.min(2 * patience, MAX_WINDOWS_BETWEEN_TRIALS);
+            if (!goesOn || pausedWindows == WINDOWS_UNTIL_DOUBTED) {
                 pausing = false;
                 windowsUntilTrial = patience;
             }
@@ -128,6 +142,20 @@ public final class Coalescing {
             plainPerNano = perNano;
             pausing = true;
             pausedWindows = 0;
+            currentPause = pauseNanos;
+            ceiling = maxPauseNanos;
+        }
+    }
+
+    /** A light stream keeps the shortest pause, and so its latency: even the longest would not bring half a batch. */
+    private void adjustPause(boolean pays, double perFind) {
+        if (!pays) {
+            ceiling = Math.max(pauseNanos, currentPause / 2);
+            currentPause = ceiling;
+        } else if (2 * perFind * maxPauseNanos < (double) fullBatch * currentPause) {
+            currentPause = Math.max(pauseNanos, currentPause / 2);
+        } else if (perFind < fullBatch) {
+            currentPause = Math.min(ceiling, 2 * currentPause);
         }
     }
 }

@@ -14,7 +14,7 @@ class CoalescingTest {
     /** What the kernel adds. */
     private static final long SLACK = 50 * MICRO;
 
-    private final Coalescing coalescing = new Coalescing(PAUSE, 16_000);
+    private final Coalescing coalescing = new Coalescing(PAUSE, 4 * PAUSE, 16_000);
     private final Coalescing.Source socket = new Coalescing.Source();
     private long now = 1_000_000;
     private int windowsPaused;
@@ -41,6 +41,35 @@ class CoalescingTest {
                 windowsPlain++;
             }
         }
+    }
+
+    /** The share of rounds with this pause, for a client that sends a message every 20 µs until its window is full. */
+    private double shareOf(long wanted, int messageBytes, int window) {
+        int rounds = 100_000;
+        int matching = 0;
+        for (int i = 0; i < rounds; i++) {
+            long pause = coalescing.nextPause(now);
+            matching += pause == wanted ? 1 : 0;
+            long round = pause + 20 * MICRO;
+            now += round;
+            coalescing.found(socket, messageBytes * Math.min(window, round / (20 * MICRO)));
+        }
+        return (double) matching / rounds;
+    }
+
+    @Test
+    void thePauseGrowsUnderHeavyLoad() {
+        assertThat(shareOf(4 * PAUSE, 1_000, 500)).isGreaterThan(0.9);
+    }
+
+    @Test
+    void aLightStreamKeepsTheShortestPause() {
+        assertThat(shareOf(PAUSE, MESSAGE_BYTES, 500)).isGreaterThan(0.9);
+    }
+
+    @Test
+    void thePauseStopsGrowingBeforeItSlowsAClientWithASmallWindow() {
+        assertThat(shareOf(2 * PAUSE, 1_000, 12)).isGreaterThan(0.9);
     }
 
     @Test
