@@ -43,6 +43,18 @@
               </sources>
             </configuration>
           </execution>
+          <execution>
+            <!-- The benchmarks' tables and chart need only the JDK, so every build tests them. -->
+            <id>report</id>
+            <goals>
+              <goal>add-test-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>src/bench/java/io/jumpmq/bench/report</source>
+              </sources>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>
@@ -78,6 +90,11 @@
         <dependency>
           <groupId>com.rabbitmq</groupId>
           <artifactId>amqp-client</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.rabbitmq</groupId>
+          <artifactId>perf-test</artifactId>
           <scope>test</scope>
         </dependency>
       </dependencies>

@@ -2,10 +2,13 @@
 # JumpMQ beside RabbitMQ: each is started afresh for each round, and they take turns in going first. Figures go to standard error as they come; at the
 # end, a table of medians, with the least and the most. For Linux.
 #
-#   RABBITMQ_HOME=DIRECTORY beside.sh throughput|latency|backlog|memory|idle [ROUNDS]
+#   RABBITMQ_HOME=DIRECTORY beside.sh speed|memory|idle [ROUNDS]
+#
+# speed runs the part single of benchmarks.sh, without changing the published page.
 case ${1:-} in
-    throughput | latency | backlog | memory | idle) ;;
-    *) echo "usage: $0 throughput|latency|backlog|memory|idle [ROUNDS]" >&2 && exit 2 ;;
+    speed) ROUNDS=${2:-5} OUTPUT=$(dirname "$0")/../../target/speed exec "$(dirname "$0")/benchmarks.sh" single ;;
+    memory | idle) ;;
+    *) echo "usage: $0 speed|memory|idle [ROUNDS]" >&2 && exit 2 ;;
 esac
 . "$(dirname "$0")/brokers.sh"
 set -o pipefail
@@ -29,49 +32,6 @@ ring() {
 # result NAME [PART]: a number of the last load.
 result() {
     sed -E "s/.*\"$1\":${2:+[^\}]*\"$2\":}([0-9]+).*/\1/" "$folder/result"
-}
-
-# measure NAME LOAD…: the CPU includes connecting, and Java's compilers.
-measure() {
-    local name=$1 before
-    shift
-    "$@" -z 1
-    before=$(cpu $alone)
-    "$@" -z $seconds
-    note "$name: CPU per message, µs" "$(awk "BEGIN { print 1000 * ($(cpu $alone) - $before) / $(result sent) }")"
-    note "$name: per second" $(($(result sent) / seconds))
-}
-
-# measure_latency NAME LOAD…: for fixed rates. At full rate, latency only shows the backlog.
-measure_latency() {
-    local name=$1
-    measure "$@"
-    for part in p50 p99; do
-        [ "$(result received)" = 0 ] || note "$name: $part, µs" "$(result latency_us $part)"
-        [[ " $* " != *" -c "* ]] || note "$name: confirm $part, µs" "$(result confirm_latency_us $part)"
-    done
-}
-
-warm_up() {
-    ring "${persistent[@]}" -c 20 -q 100 -z 6
-}
-
-# The names say whether JumpMQ writes the messages: it skips persistent ones that a consumer acknowledges at once.
-throughput() {
-    warm_up
-    measure "ring, persistent (most never written)" ring "${persistent[@]}" -c 1000 -q 500
-    measure "ring, transient (never written)" ring --durable -a
-    measure "no consumer, persistent (all written)" load "${persistent[@]}" -c 1000 -y 0
-}
-
-latency() {
-    warm_up
-    ring "${persistent[@]}" -c 1000 -q 500 -z $seconds
-    measure_latency "ring, persistent, half the full rate (most never written)" ring "${persistent[@]}" -c 1000 -q 500 -r $(($(result sent) / seconds / 4))
-    measure_latency "ring, persistent, 3,000/s (most never written)" ring "${persistent[@]}" -c 200 -q 100 -r 1500
-    measure_latency "one queue, persistent, 5,000/s (most never written)" load "${persistent[@]}" -c 1000 -q 500 -r 5000
-    measure_latency "ring, transient, 1,000/s (never written)" ring --durable -a -r 500
-    measure_latency "no consumer, persistent, 5,000/s (all written)" load "${persistent[@]}" -c 1000 -y 0 -r 5000
 }
 
 # resident [VmHWM]: in kB.

@@ -1,0 +1,99 @@
+#!/bin/bash
+# Reproduces the figures of stats-tests/BENCHMARKS.md on Linux.
+#
+#   usage: [VARIABLE=VALUE...] benchmarks.sh PART...
+#
+#   These parts keep their samples in results/PART.tsv, and rewrite their tables and the chart:
+#     single, tls   one node beside RabbitMQ
+#     quorum        three nodes beside RabbitMQ
+#     scale         JumpMQ with ten times the queues, connections and backlog
+#     render        measures nothing
+#   These parts keep their output in results/PART.txt:
+#     elastic, replica, routers, delayed, ring
+#
+#   RABBITMQ_HOME      the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH
+#   JUMPMQ             the launcher to measure (default: this checkout's)
+#   BASELINE           another launcher for single and tls; the comparison is printed, not published
+#   ROUNDS             default 5
+#   DURATION           the measured seconds of a load (default 4); smaller values also shorten warm-ups and counts
+#   BACKLOG            the messages in the backlog of single (default 300000)
+#   OUTPUT             the directory for the page and results/ (default: stats-tests); choose another for a trial
+#   PERF_TEST_LIB      a directory with the jars of PerfTest (default: Maven fetches them)
+#   REPLICA_DIRECTORY  an empty directory on another disk, for replica
+set -euo pipefail
+
+here=$(cd "$(dirname "$0")" && pwd)
+root=$(cd "$here/../../.." && pwd)
+export JUMPMQ=${JUMPMQ:-$root/jumpmq} OUTPUT=${OUTPUT:-$root/stats-tests}
+
+usage() {
+    sed -n 's/^#   //p' "$0" >&2
+    exit 2
+}
+
+jmh() {
+    (cd "$root" && mvn -B -q -Pbench -pl stats-tests -am test -DskipTests -Djmh.arguments="$1")
+}
+
+# script PART: runs a part that has its own script, with the arguments of its published figures.
+script() {
+    case $1 in
+        elastic)
+            "$here/elastic.sh" rate movement stall
+            BACKLOG=2000000 "$here/elastic.sh" reassign
+            ;;
+        replica) "$here/catch-up.sh" 10 ${REPLICA_DIRECTORY:+"$REPLICA_DIRECTORY"} ;;
+        routers) for figure in memory cpu spread; do "$here/routers.sh" $figure; done ;;
+        delayed) "$here/delayed.sh" 5000000 170 ;;
+        ring)
+            jmh "RouteBenchmark.(route|bucket) -prof gc"
+            jmh "RouteBenchmark.guavaBucket -p algorithm=jump"
+            jmh "BindBenchmark -prof gc"
+            ;;
+    esac
+}
+
+# suite [PART...]: compiles and runs io.jumpmq.bench.suite.
+suite() {
+    local libraries=${PERF_TEST_LIB:-$root/stats-tests/target/perf-test}
+    if [ ! -d "$libraries" ]; then
+        mvn -B -q -f "$here/perf-test.xml" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+            -DincludeScope=runtime -DoutputDirectory="$libraries"
+    fi
+    SCRATCH=$(mktemp -d)
+    export SCRATCH
+    trap 'rm -rf "$SCRATCH"' EXIT
+    # The pattern leaves out package-info.java, whose annotations PerfTest does not bring.
+    javac -J-XX:TieredStopAtLevel=1 -proc:none -encoding UTF-8 -cp "$libraries/*" -d "$SCRATCH/classes" \
+        "$here"/java/io/jumpmq/bench/{report,suite}/[[:upper:]]*.java
+    if [ $# -gt 0 ]; then
+        # A launcher builds its jar and its class archives at first use.
+        for launcher in "$JUMPMQ" ${BASELINE:+"$BASELINE"}; do "$launcher" --version >/dev/null; done
+    fi
+    ulimit -n "$(ulimit -Hn)"
+    # With a trap, the shell waits until an interrupted suite has written the page.
+    trap : INT TERM
+    ROUNDS=${ROUNDS:-5} DURATION=${DURATION:-4} BACKLOG=${BACKLOG:-300000} \
+        java -Xms512m -Xmx2g -XX:+UseParallelGC -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 \
+        -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
+        -cp "$SCRATCH/classes:$libraries/*" io.jumpmq.bench.suite.Benchmarks "$@"
+}
+
+[ $# -gt 0 ] || usage
+measured=()
+scripted=()
+for part; do
+    case $part in
+        single | tls | quorum | scale) measured+=("$part") ;;
+        elastic | replica | routers | delayed | ring) scripted+=("$part") ;;
+        render) ;;
+        *) usage ;;
+    esac
+done
+
+mkdir -p "$OUTPUT/results"
+[ -f "$OUTPUT/BENCHMARKS.md" ] || cp "$root/stats-tests/BENCHMARKS.md" "$OUTPUT"
+[ ${#scripted[@]} -eq $# ] || suite "${measured[@]}"
+for part in "${scripted[@]}"; do
+    script "$part" | tee "$OUTPUT/results/$part.txt"
+done

@@ -1,0 +1,27 @@
+package io.jumpmq.bench.report;
+
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** One figure of one workload, for a subject and its reference. Both lists have a value for each round. */
+public record Row(String workload, Figure figure, List<Double> references, List<Double> subjects) {
+    int rounds() {
+        return subjects.size();
+    }
+
+    /** A machine's speed drifts, so only values of the same round are divided. */
+    List<Double> ratios() {
+        return IntStream.range(0, rounds())
+                .mapToObj(round -> subjects.get(round) / references.get(round))
+                .toList();
+    }
+
+    double ratio() {
+        return Numbers.median(ratios());
+    }
+
+    /** By what share of the reference the subject is worse; negative if it is better. */
+    double loss() {
+        return figure.higherIsBetter ? 1 - ratio() : ratio() - 1;
+    }
+}

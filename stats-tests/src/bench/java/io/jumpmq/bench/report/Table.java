@@ -1,0 +1,66 @@
+package io.jumpmq.bench.report;
+
+import static io.jumpmq.bench.report.Numbers.format;
+import static io.jumpmq.bench.report.Numbers.median;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+
+/** Compares two subjects in Markdown. */
+public record Table(Results results, String reference, String subject) {
+    private static final double TOLERATED_LOSS = 0.03;
+
+    public List<Row> rows() {
+        return results.compare(reference, subject);
+    }
+
+    /** The number of rounds and the conditions, the table, and every failure of either subject. */
+    public String markdown() {
+        List<Row> rows = rows();
+        int rounds = rows.stream().mapToInt(Row::rounds).max().orElse(0);
+        StringBuilder text = new StringBuilder("Medians of " + rounds(rounds) + ". " + results.conditions() + "\n");
+        if (!rows.isEmpty()) {
+            text.append("\n| Workload | Figure | " + reference + " | " + subject + " | Ratio |\n");
+            text.append("|---|---|--:|--:|--:|\n");
+        }
+        String previous = "";
+        for (Row row : rows) {
+            String cells = String.join(
+                    " | ",
+                    row.workload().equals(previous) ? "" : row.workload(),
+                    row.figure().label + (row.rounds() < rounds ? " (" + rounds(row.rounds()) + ")" : ""),
+                    format(median(row.references())),
+                    format(median(row.subjects())),
+                    ratio(row));
+            text.append("| " + cells + " |\n");
+            previous = row.workload();
+        }
+        for (Outcome outcome : results.outcomes()) {
+            if (outcome.failed() && List.of(reference, subject).contains(outcome.subject())) {
+                text.append("\n**Failed** in round " + outcome.round() + " for " + outcome.subject() + ": "
+                        + outcome.workload() + ".\n");
+            }
+        }
+        return text.toString();
+    }
+
+    /** A line for each row in which the subject is more than 3 % worse than the reference. */
+    public List<String> regressions() {
+        return rows().stream()
+                .filter(row -> row.loss() > TOLERATED_LOSS)
+                .map(row -> String.format(
+                        Locale.ROOT, "%.0f %% worse: %s: %s", 100 * row.loss(), row.workload(), row.figure().label))
+                .toList();
+    }
+
+    private static String rounds(int count) {
+        return count + (count == 1 ? " round" : " rounds");
+    }
+
+    private static String ratio(Row row) {
+        List<Double> ratios = row.ratios();
+        String range = " (" + format(Collections.min(ratios)) + "–" + format(Collections.max(ratios)) + ")";
+        return format(row.ratio()) + (row.rounds() > 1 ? range : "");
+    }
+}

@@ -1,0 +1,73 @@
+package io.jumpmq.bench.suite;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+
+/** Measures the parts that the arguments name, and writes the page, also after an interruption. Exits with 1 if a workload failed. */
+public final class Benchmarks {
+    private Benchmarks() {}
+
+    public static void main(String[] arguments) throws IOException, InterruptedException {
+        Locale.setDefault(Locale.ROOT); // PerfTest formats its numbers with it.
+        Map<Part, Recorder> recorders = new LinkedHashMap<>();
+        for (String argument : arguments) {
+            Part part = Part.valueOf(argument.toUpperCase(Locale.ROOT));
+            recorders.put(part, new Recorder(part.file(), conditions(part)));
+        }
+        int rounds = Settings.rounds();
+        PrintStream console = System.out;
+        System.setOut(new PrintStream(OutputStream.nullOutputStream())); // PerfTest announces each of its consumers.
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> finish(recorders.values(), console)));
+
+        for (Map.Entry<Part, Recorder> entry : recorders.entrySet()) {
+            for (int number = 1; number <= rounds; number++) {
+                long start = System.nanoTime();
+                entry.getKey().measure(new Round(number, entry.getValue()));
+                System.err.printf(
+                        "%s: round %d of %d took %.0f s%n",
+                        entry.getKey().id(), number, rounds, (System.nanoTime() - start) / 1e9);
+            }
+        }
+        System.exit(recorders.values().stream().anyMatch(Recorder::hasFailures) ? 1 : 0);
+    }
+
+    private static void finish(Iterable<Recorder> recorders, PrintStream console) {
+        recorders.forEach(Recorder::close);
+        try {
+            Publication.write(console);
+        } catch (IOException | RuntimeException e) {
+            System.err.println("cannot write the page: " + e);
+            killChildren();
+            Runtime.getRuntime().halt(1);
+        }
+        killChildren();
+    }
+
+    private static void killChildren() {
+        ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
+    }
+
+    private static String conditions(Part part) throws IOException {
+        String processor = Files.readAllLines(Path.of("/proc/cpuinfo")).stream()
+                .filter(line -> line.startsWith("model name"))
+                .map(line -> line.replaceAll(".*: |\\(R\\)|\\(TM\\)| Processor| CPU", ""))
+                .findFirst()
+                .orElse(System.getProperty("os.arch"));
+        return String.format(
+                "%d s per load; %d cores of %s; JDK %s;%s %s.",
+                Settings.seconds(),
+                Runtime.getRuntime().availableProcessors(),
+                processor,
+                System.getProperty("java.version"),
+                part.hasPeer() ? " RabbitMQ " + new RabbitMq(Settings.rabbitMq()).version() + ";" : "",
+                LocalDate.now(ZoneOffset.UTC));
+    }
+}

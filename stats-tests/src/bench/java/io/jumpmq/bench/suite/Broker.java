@@ -1,0 +1,106 @@
+package io.jumpmq.bench.suite;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The running nodes of one product, on an empty data directory. Clients use the first node. */
+final class Broker implements AutoCloseable {
+    /** The number of nodes, and the protocol of the measured clients. */
+    enum Layout {
+        SINGLE(1, false),
+        SINGLE_WITH_TLS(1, true),
+        CLUSTER(3, false);
+
+        final int nodes;
+        final boolean tls;
+
+        Layout(int nodes, boolean tls) {
+            this.nodes = nodes;
+            this.tls = tls;
+        }
+    }
+
+    private final Layout layout;
+    private final Path directory;
+    private final List<Node> nodes = new ArrayList<>();
+
+    private Broker(Layout layout) throws IOException {
+        this.layout = layout;
+        directory = Files.createTempDirectory(Settings.scratch(), "broker");
+    }
+
+    /** Returns when every node accepts clients. */
+    static Broker start(Product product, Layout layout) throws Exception {
+        Broker broker = new Broker(layout);
+        try {
+            broker.startNodes(product);
+            return broker;
+        } catch (Exception e) {
+            broker.close();
+            throw e;
+        }
+    }
+
+    private void startNodes(Product product) throws Exception {
+        List<Ports> ports = new ArrayList<>();
+        while (ports.size() < layout.nodes) {
+            ports.add(Ports.free());
+        }
+        for (int number = 1; number <= layout.nodes; number++) {
+            Ports own = ports.get(number - 1);
+            ProcessBuilder command = product.node(directory, ports, number, layout.tls ? tlsListener(own) : "");
+            nodes.add(new Node(command, own, directory.resolve("n" + number + ".out")));
+            // The others join the first, and can start together.
+            node(1).awaitReady();
+        }
+        for (Node node : nodes) {
+            node.awaitReady();
+        }
+    }
+
+    private String tlsListener(Ports ports) throws IOException {
+        String key = directory.resolve("key.pem").toString();
+        String certificate = directory.resolve("certificate.pem").toString();
+        List<String> command =
+                new ArrayList<>(Commands.words("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost"));
+        command.addAll(List.of("-keyout", key, "-out", certificate));
+        Commands.run(command);
+        return "listeners.ssl.1 = 127.0.0.1:" + ports.amqps() + "\nssl_options.certfile = " + certificate
+                + "\nssl_options.keyfile = " + key + "\n";
+    }
+
+    /** Nodes are numbered from 1. */
+    Node node(int number) {
+        return nodes.get(number - 1);
+    }
+
+    int size() {
+        return nodes.size();
+    }
+
+    String uri() {
+        Ports ports = node(1).ports;
+        return layout.tls
+                ? "amqps://guest:guest@127.0.0.1:" + ports.amqps()
+                : "amqp://guest:guest@127.0.0.1:" + ports.amqp();
+    }
+
+    /** The processor time of all nodes so far. */
+    double cpuMicros() {
+        return nodes.stream().mapToLong(node -> node.cpu().toNanos()).sum() / 1e3;
+    }
+
+    /** Of the first node. */
+    double residentMegabytes() throws IOException {
+        return node(1).residentKilobytes() / 1024.0;
+    }
+
+    @Override
+    public void close() throws IOException {
+        nodes.forEach(Node::kill);
+        Commands.run(List.of("rm", "-rf", directory.toString()));
+    }
+}

@@ -1,0 +1,86 @@
+package io.jumpmq.bench.suite;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.GetResponse;
+import com.rabbitmq.client.MessageProperties;
+import io.jumpmq.bench.report.Figure;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Kills the leader of a quorum queue, while a publisher on another node waits for each confirm. Measures the longest time
+ * between two confirms, and fails if a confirmed message is missing afterwards.
+ */
+final class Failover implements Workload {
+    private static final String QUEUE = "failover";
+    private static final int LEADER = 3;
+    private static final int CONFIRMS = 100;
+    private static final int CONFIRMS_BEFORE_KILL = 30;
+    private static final long LIMIT_MILLIS = 60_000;
+
+    @Override
+    public Map<Figure, Double> run(Broker broker) throws Exception {
+        try (Connection connection = broker.node(LEADER).connect()) {
+            connection.createChannel().queueDeclare(QUEUE, true, false, false, Replicas.QUORUM);
+        }
+        String leader = Replicas.awaitLeader(broker, QUEUE);
+        if (!leader.contains("n" + LEADER)) {
+            throw new IOException("the queue's leader is " + leader + ", not the node that declared it");
+        }
+
+        Set<String> confirmed = new HashSet<>();
+        long longestPause = 0;
+        try (Connection connection = broker.node(1).connect()) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            long previous = System.nanoTime();
+            while (confirmed.size() < CONFIRMS) {
+                if (confirmed.size() == CONFIRMS_BEFORE_KILL) {
+                    broker.node(LEADER).kill();
+                }
+                confirmed.add(publishUntilConfirmed(channel));
+                long now = System.nanoTime();
+                if (confirmed.size() > CONFIRMS_BEFORE_KILL) {
+                    longestPause = Math.max(longestPause, now - previous);
+                }
+                previous = now;
+            }
+        }
+        expect(broker.node(2), confirmed);
+        return Map.of(Figure.PAUSE, longestPause / 1e6);
+    }
+
+    /** Returns the body of the message that was confirmed. */
+    private static String publishUntilConfirmed(Channel channel) throws Exception {
+        long start = System.nanoTime();
+        while (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) < LIMIT_MILLIS) {
+            Thread.sleep(10);
+            String body = Long.toString(channel.getNextPublishSeqNo());
+            channel.basicPublish("", QUEUE, MessageProperties.PERSISTENT_BASIC, body.getBytes(UTF_8));
+            if (channel.waitForConfirms(LIMIT_MILLIS)) {
+                return body;
+            }
+        }
+        throw new IOException("the broker nacked every message for " + LIMIT_MILLIS + " ms");
+    }
+
+    private static void expect(Node node, Set<String> bodies) throws Exception {
+        Set<String> missing = new HashSet<>(bodies);
+        try (Connection connection = node.connect()) {
+            Channel channel = connection.createChannel();
+            while (!missing.isEmpty()) {
+                GetResponse message = channel.basicGet(QUEUE, true);
+                if (message == null) {
+                    throw new IOException("confirmed messages are missing: " + missing);
+                }
+                missing.remove(new String(message.getBody(), UTF_8));
+            }
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package io.jumpmq.bench.suite;
+
+import static io.jumpmq.bench.report.Figure.CPU;
+import static io.jumpmq.bench.suite.Client.BATCHING;
+import static io.jumpmq.bench.suite.Client.PERF_TEST;
+import static io.jumpmq.bench.suite.Workload.steady;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+
+/** JumpMQ's CPU per message when there are ten times the queues, the connections or the backlog. */
+final class Growth {
+    static final String SMALL = "1×";
+    static final String LARGE = "10×";
+
+    private static final String LOAD = "-x 2 -s 1024 -f persistent -c 1000 -q 500";
+
+    /** A workload whose size is a multiple of {@code base}. */
+    private record Dimension(String unit, int base, IntFunction<Workload> workload) {
+        Workload.Titled times(int factor) {
+            return new Workload.Titled(String.format("%,d %s", base, unit), workload.apply(base * factor));
+        }
+    }
+
+    private Growth() {}
+
+    static void measure(Round round) throws IOException, InterruptedException {
+        int backlog = 25_000 * Settings.seconds();
+        List<Dimension> dimensions = List.of(
+                new Dimension("queues on a ring", 48, Growth::queues),
+                new Dimension("connections, batched", 48, Growth::connections),
+                new Dimension("messages of backlog, batched", backlog, Growth::backlog));
+        Workload warmUp = broker -> {
+            backlog(2 * backlog).run(broker);
+            return Workload.warmUp(48, LOAD + " -y 4 -Y 12").run(broker);
+        };
+        try (Contestant jumpMq = new Contestant(JumpMq.current(), Broker.Layout.SINGLE, warmUp)) {
+            for (Dimension dimension : dimensions) {
+                for (int factor : round.inTurn(List.of(1, 10))) {
+                    jumpMq.measure(round, factor == 1 ? SMALL : LARGE, dimension.times(factor));
+                }
+            }
+        }
+    }
+
+    /** A consumer for each queue, always on four connections. */
+    private static Workload queues(int count) {
+        return steady(PERF_TEST, count, LOAD + " -r 5000 -y 4 -Y " + count / 4, 1, CPU);
+    }
+
+    /** A consumer on each connection, always on 48 queues. */
+    private static Workload connections(int count) {
+        return steady(BATCHING, 48, LOAD + " -r 5000 -y " + count, 1, CPU);
+    }
+
+    private static Workload backlog(int messages) {
+        return broker -> Map.of(CPU, new Backlog(BATCHING, messages).run(broker).get(CPU));
+    }
+}

@@ -1,0 +1,53 @@
+package io.jumpmq.bench.suite;
+
+import io.jumpmq.bench.report.Chart;
+import io.jumpmq.bench.report.Page;
+import io.jumpmq.bench.report.Results;
+import io.jumpmq.bench.report.Row;
+import io.jumpmq.bench.report.Table;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Writes the page and its chart from the results files, and prints the tables. A part without a file keeps its section. */
+final class Publication {
+    private static final String CHART = "results/ratios.svg";
+
+    private Publication() {}
+
+    static void write(PrintStream console) throws IOException {
+        Path file = Settings.output().resolve("BENCHMARKS.md");
+        Page page = new Page(Files.readString(file));
+        List<Row> ratios = new ArrayList<>();
+        for (Part part : Part.values()) {
+            if (Files.exists(part.file())) {
+                Results results = Results.parse(Files.readAllLines(part.file()));
+                Table table = new Table(results, part.reference, part.subject);
+                page = page.with(part.id(), table.markdown());
+                if (part.hasPeer()) {
+                    ratios.addAll(table.rows());
+                }
+                console.println("\n## " + part.id() + "\n\n" + table.markdown());
+                printBaseline(part, results, console);
+            }
+        }
+        if (!ratios.isEmpty()) {
+            Files.writeString(Settings.output().resolve(CHART), Chart.svg(ratios));
+            page = page.with("chart", "![JumpMQ's ratio to RabbitMQ for each row below](" + CHART + ")\n");
+        }
+        Files.writeString(file, page.text());
+    }
+
+    private static void printBaseline(Part part, Results results, PrintStream console) {
+        if (results.outcomes().stream().anyMatch(outcome -> outcome.subject().equals(JumpMq.BASELINE))) {
+            Table table = new Table(results, JumpMq.BASELINE, JumpMq.NAME);
+            console.println("## " + part.id() + ", beside the baseline\n\n" + table.markdown());
+            console.println(
+                    "Rows that are more than 3 % worse: " + table.regressions().size());
+            table.regressions().forEach(console::println);
+        }
+    }
+}

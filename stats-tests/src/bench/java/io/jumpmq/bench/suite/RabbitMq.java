@@ -1,0 +1,69 @@
+package io.jumpmq.bench.suite;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * RabbitMQ with its default settings, and the plugins for management and consistent hashing.
+ *
+ * @param home the directory that holds its sbin and plugins
+ */
+record RabbitMq(Path home) implements Product {
+    static final String NAME = "RabbitMQ";
+
+    /** Erlang would otherwise start its port mapper as a daemon, which outlives the benchmark. */
+    private static final String WITH_PORT_MAPPER = "epmd & exec \"$0\"";
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    String version() throws IOException {
+        try (Stream<Path> plugins = Files.list(home.resolve("plugins"))) {
+            return plugins.map(plugin -> plugin.getFileName().toString())
+                    .filter(plugin -> plugin.matches("rabbit-[4-9]\\..*"))
+                    .map(plugin -> plugin.substring("rabbit-".length()))
+                    .findFirst()
+                    .orElseThrow(() -> new IOException("no RabbitMQ 4 in " + home));
+        }
+    }
+
+    @Override
+    public ProcessBuilder node(Path directory, List<Ports> nodes, int number, String configuration) throws IOException {
+        Ports ports = nodes.get(number - 1);
+        String node = "n" + number;
+        Path plugins = Files.writeString(
+                directory.resolve(node + ".plugins"), "[rabbitmq_consistent_hash_exchange,rabbitmq_management].");
+        Path file = Files.writeString(
+                directory.resolve(node + ".conf"),
+                configuration
+                        + "distribution.listener.interface = 127.0.0.1\n"
+                        + "management.tcp.ip = 127.0.0.1\n"
+                        + ("management.tcp.port = " + ports.management() + "\n")
+                        + (nodes.size() > 1 ? "cluster_formation.classic_config.nodes.1 = n1@localhost\n" : ""));
+
+        String server = home.resolve("sbin/rabbitmq-server").toString();
+        ProcessBuilder command =
+                number == 1 ? new ProcessBuilder("sh", "-c", WITH_PORT_MAPPER, server) : new ProcessBuilder(server);
+        Map<String, String> variables = command.environment();
+        variables.put("HOME", directory.toString());
+        variables.put("ERL_EPMD_ADDRESS", "127.0.0.1");
+        // RabbitMQ serves no metrics here, so that port is free.
+        variables.put("ERL_EPMD_PORT", Integer.toString(nodes.get(0).metrics()));
+        variables.put("RABBITMQ_NODENAME", node + "@localhost");
+        variables.put("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1");
+        variables.put("RABBITMQ_NODE_PORT", Integer.toString(ports.amqp()));
+        variables.put("RABBITMQ_DIST_PORT", Integer.toString(ports.cluster()));
+        variables.put("RABBITMQ_CONF_ENV_FILE", directory.resolve("none").toString());
+        variables.put("RABBITMQ_CONFIG_FILE", file.toString());
+        variables.put("RABBITMQ_ENABLED_PLUGINS_FILE", plugins.toString());
+        variables.put("RABBITMQ_MNESIA_BASE", directory.resolve(node).toString());
+        variables.put("RABBITMQ_LOG_BASE", directory.toString());
+        return command.directory(directory.toFile());
+    }
+}

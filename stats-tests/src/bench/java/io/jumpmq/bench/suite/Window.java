@@ -1,0 +1,117 @@
+package io.jumpmq.bench.suite;
+
+import io.jumpmq.bench.report.Figure;
+import io.jumpmq.bench.report.Numbers;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalDouble;
+import java.util.function.ToDoubleFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The measured seconds of a steady load. The broker's CPU is read whenever the client reports a second, so connecting, the
+ * warm-up and disconnecting do not count.
+ */
+final class Window {
+    private static final Pattern TIME = Pattern.compile("\\btime +([\\d.]+) s, sent");
+    private static final Pattern LATENCIES = Pattern.compile("[\\d,]+/([\\d,]+)/[\\d,]+/[\\d,]+/([\\d,]+) ");
+
+    private final List<Report> reports;
+    private final Broker broker;
+
+    /** A line of the client, and the broker's CPU at that moment. */
+    private record Report(String line, double time, double cpuMicros) {
+        OptionalDouble rate(String name) {
+            Matcher rate = Pattern.compile(name + ": ([\\d,.]+) msg/s").matcher(line);
+            return rate.find() ? OptionalDouble.of(number(rate.group(1))) : OptionalDouble.empty();
+        }
+
+        double published() {
+            return rate("confirmed").orElse(rate("sent").orElseThrow());
+        }
+
+        /** Without consumers, a message is complete when it is published. */
+        double completed() {
+            return rate("received").orElse(published());
+        }
+
+        double latency(int group) {
+            Matcher latencies = LATENCIES.matcher(line);
+            if (!latencies.find()) {
+                throw new IllegalStateException("no latencies in: " + line);
+            }
+            return number(latencies.group(group));
+        }
+    }
+
+    private Window(Broker broker, List<Report> reports) {
+        this.broker = broker;
+        this.reports = reports;
+    }
+
+    /** Runs a load. A short trial also has a short warm-up. */
+    static Window measure(Broker broker, Client client, Topology topology, String options, int warmUpSeconds)
+            throws IOException {
+        int warmUp = Math.min(warmUpSeconds, Settings.seconds());
+        List<Report> reports = new ArrayList<>();
+        client.run(broker, topology, options + " -z " + (warmUp + Settings.seconds()), line -> {
+            Matcher time = TIME.matcher(line);
+            if (time.find()) {
+                reports.add(new Report(line, number(time.group(1)), broker.cpuMicros()));
+            }
+        });
+        List<Report> measured =
+                reports.stream().filter(report -> report.time > warmUp - 0.5).toList();
+        boolean complete =
+                measured.size() > 1 && measured.get(measured.size() - 1).time > warmUp + Settings.seconds() - 1.5;
+        if (!complete
+                || reports.stream().anyMatch(report -> report.rate("nacked").orElse(0) > 0)) {
+            throw new IOException("the load ended early, or the broker nacked messages: " + reports);
+        }
+        return new Window(broker, measured);
+    }
+
+    Map<Figure, Double> figures(Figure... wanted) throws IOException {
+        Map<Figure, Double> figures = new EnumMap<>(Figure.class);
+        for (Figure figure : wanted) {
+            figures.put(figure, figure(figure));
+        }
+        return figures;
+    }
+
+    private double figure(Figure figure) throws IOException {
+        Report first = reports.get(0);
+        Report last = reports.get(reports.size() - 1);
+        return switch (figure) {
+            case CPU ->
+                (last.cpuMicros - first.cpuMicros) / ((count(Report::published) + count(Report::completed)) / 2);
+            case RATE -> count(Report::completed) / (last.time - first.time);
+            case RATE_IN -> count(Report::published) / (last.time - first.time);
+            case MEDIAN_LATENCY -> medianSecond(report -> report.latency(1));
+            case P99_LATENCY -> medianSecond(report -> report.latency(2));
+            case RESIDENT -> broker.residentMegabytes();
+            default -> throw new IllegalArgumentException("a steady load does not measure " + figure);
+        };
+    }
+
+    /** The messages after the first report, which only marks the start. */
+    private double count(ToDoubleFunction<Report> rate) {
+        double sum = 0;
+        for (int i = 1; i < reports.size(); i++) {
+            sum += rate.applyAsDouble(reports.get(i)) * (reports.get(i).time - reports.get(i - 1).time);
+        }
+        return sum;
+    }
+
+    private double medianSecond(ToDoubleFunction<Report> value) {
+        return Numbers.median(reports.stream().skip(1).map(value::applyAsDouble).toList());
+    }
+
+    private static double number(String text) {
+        return Double.parseDouble(text.replace(",", ""));
+    }
+}

@@ -1,0 +1,88 @@
+package io.jumpmq.bench.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ReportTest {
+    /** A run in which one workload failed once, and which was interrupted in round 4. */
+    private static final List<String> LINES = List.of(
+            "# On a test machine.",
+            "1\tOld\tSmall\tCPU=10.000 RATE=1000.000",
+            "1\tNew\tSmall\tCPU=5.000 RATE=900.000",
+            "1\tOld\tA & B\tCPU=100.000",
+            "1\tNew\tA & B\tFAILED",
+            "2\tNew\tSmall\tCPU=4.000 RATE=123456.000",
+            "2\tOld\tSmall\tCPU=40.000 RATE=123456.000",
+            "2\tNew\tA & B\tCPU=204.000",
+            "2\tOld\tA & B\tCPU=200.000",
+            "3\tOld\tSmall\tCPU=20.000 RATE=2000.000",
+            "3\tNew\tSmall\tCPU=8.000 RATE=1600.000",
+            "3\tOther\tSmall\tFAILED",
+            "4\tOld\tSmall\tCPU=999.000 RATE=1.000");
+
+    private final Table table = new Table(Results.parse(LINES), "Old", "New");
+
+    @Test
+    void numbersAreMediansWithThreeDigits() {
+        assertThat(Numbers.median(List.of(9.0, 1.0, 2.0))).isEqualTo(2);
+        assertThat(Numbers.median(List.of(9.0, 1.0, 2.0, 4.0))).isEqualTo(3);
+        assertThat(List.of(123456.0, 12.345, 0.012345, 100.0).stream().map(Numbers::format))
+                .containsExactly("123,000", "12.3", "0.0123", "100");
+    }
+
+    @Test
+    void resultsAreWrittenAsTheyWereRead() {
+        assertThat(table.results().lines()).isEqualTo(LINES);
+    }
+
+    @Test
+    void aTablePairsRoundsAndNamesWhatIsMissing() {
+        assertThat(table.markdown()).isEqualTo("""
+                Medians of 3 rounds. On a test machine.
+
+                | Workload | Figure | Old | New | Ratio |
+                |---|---|--:|--:|--:|
+                | Small | CPU, µs | 20 | 5 | 0.4 (0.1–0.5) |
+                |  | per second | 2,000 | 1,600 | 0.9 (0.8–1) |
+                | A & B | CPU, µs (1 round) | 200 | 204 | 1.02 |
+
+                **Failed** in round 1 for New: A & B.
+                """);
+    }
+
+    @Test
+    void aRegressionDependsOnTheFiguresDirection() {
+        assertThat(table.regressions()).containsExactly("10 % worse: Small: per second");
+    }
+
+    @Test
+    void zeroIsNoResult() {
+        assertThatThrownBy(() -> new Outcome(1, "New", "Small", Map.of(Figure.RATE, 0.0)))
+                .hasMessageContaining("nothing was measured");
+    }
+
+    @Test
+    void theChartHasABarForEachRow() {
+        List<String> bars = Chart.svg(table.rows())
+                .lines()
+                .dropWhile(line -> !line.contains(">Small<"))
+                .filter(line -> line.startsWith("<rect") || line.contains("&"))
+                .toList();
+        assertThat(bars).hasSize(4);
+        assertThat(bars.get(0)).contains("class=\"ahead\" x=\"649\"", "width=\"66\"");
+        assertThat(bars.get(1)).contains("class=\"behind\"");
+        assertThat(bars.get(2)).contains(">A &amp; B<");
+    }
+
+    @Test
+    void aPageKeepsItsOtherSections() {
+        Page page = new Page("Prose\n<!--a-->old<!--/a-->\n<!--b-->kept<!--/b-->\n");
+        assertThat(page.with("a", "new\n").text())
+                .isEqualTo("Prose\n<!--a-->\n\nnew\n\n<!--/a-->\n<!--b-->kept<!--/b-->\n");
+        assertThatThrownBy(() -> page.with("c", "")).hasMessageContaining("<!--c-->");
+    }
+}
