@@ -25,6 +25,9 @@ interface Census {
      */
     void add(long position, int bodyBytes, int state, int priority, boolean persistent, int bucket);
 
+    /** Counts persistent messages at consecutive positions that have no state, priority or bucket. */
+    void addRun(long from, int count, long bodyBytes);
+
     /** Counts a message that is not written yet. */
     default void add(Stored message) {
         add(
@@ -71,6 +74,17 @@ interface Census {
             }
         }
 
+        @Override
+        public void addRun(long from, int count, long bodyBytes) {
+            first = Math.min(first, from);
+            last = Math.max(last, from + count - 1);
+            Sums sums = ready.computeIfAbsent(0, unused -> new Sums());
+            sums.count += count;
+            sums.bytes += bodyBytes;
+            sums.persistentCount += count;
+            sums.persistentBytes += bodyBytes;
+        }
+
         Recovered result(long seen, byte @Nullable [] table) {
             if (last < 0) {
                 return table == null
@@ -112,6 +126,12 @@ interface Census {
             if (DeliveryState.deliveries(state) != 0) {
                 states.put(position, DeliveryState.deliveries(state));
             }
+        }
+
+        @Override
+        public void addRun(long from, int count, long bodyBytes) {
+            live.addRange(from, from + count);
+            bytes += bodyBytes;
         }
 
         Inventory result(byte @Nullable [] table) {

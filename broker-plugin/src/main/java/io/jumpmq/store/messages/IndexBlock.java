@@ -203,6 +203,46 @@ final class IndexBlock {
         return true;
     }
 
+    /** Whether {@link #countRuns} can describe its messages, as far as the block knows them. */
+    boolean isPlain() {
+        return priorities == null && buckets == null && (anyFlags() & TRANSIENT) == 0;
+    }
+
+    private int anyFlags() {
+        int flags = 0;
+        for (int slot = 0; slot < slots; slot++) {
+            flags |= sizes[slot];
+        }
+        return flags;
+    }
+
+    /** Whether a message may lack a {@linkplain DeliveryState#mark mark}. */
+    boolean hasUnmarked() {
+        for (int slot = 0; slot < slots; slot++) {
+            if ((sizes[slot] & MARK_BITS) == DeliveryState.UNMARKED) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Makes no call per message: a failover waits for this code, and is usually the first to run it. */
+    void countRuns(Census census) {
+        int slot = 0;
+        int count = 0;
+        long bytes = 0;
+        for (int at = 0; at <= end; at++) {
+            if (at < end && (hasSlot[at / Long.SIZE] & 1L << at) != 0 && places[slot++] != QueueIndex.NOWHERE) {
+                count++;
+                bytes += bodies[slot - 1];
+            } else if (count > 0) {
+                census.addRun(base + at - count, count, bytes);
+                count = 0;
+                bytes = 0;
+            }
+        }
+    }
+
     // The fields of a slot.
 
     /** Sets where a message's record is. Its other fields stay. */

@@ -80,7 +80,7 @@ public final class MessageIndex {
     /** What there is of a queue, together with messages that are not written yet, by position. */
     public Recovered recovered(long queue, Map<Long, Stored> unwritten) {
         Census.OfQueue census = new Census.OfQueue();
-        count(queue, unwritten, census);
+        count(queue, unwritten, Set.of(), census);
         QueueIndex index = queues.get(queue);
         return census.result(stoppedInOrder ? (index == null ? -1 : index.seen) : Long.MAX_VALUE, tables.get(queue));
     }
@@ -90,23 +90,16 @@ public final class MessageIndex {
         Set<Long> unreadable = new HashSet<>(quarantine.positions(queue));
         unreadable.removeAll(unwritten.keySet());
         Census.OfReplica census = new Census.OfReplica(unreadable);
-        count(queue, unwritten, census);
+        count(queue, unwritten, unreadable, census);
         return census.result(tables.get(queue));
     }
 
     /** An unwritten message counts instead of a written one at its position. */
-    private void count(long queue, Map<Long, Stored> unwritten, Census census) {
+    private void count(long queue, Map<Long, Stored> unwritten, Set<Long> unreadable, Census census) {
         TreeMap<Long, Stored> left = new TreeMap<>(unwritten);
         QueueIndex index = queues.get(queue);
         if (index != null) {
-            index.count((position, bodyBytes, state, priority, persistent, bucket) -> {
-                while (!left.isEmpty() && left.firstKey() < position) {
-                    census.add(left.pollFirstEntry().getValue());
-                }
-                if (left.isEmpty() || left.firstKey() != position) {
-                    census.add(position, bodyBytes, state, priority, persistent, bucket);
-                }
-            });
+            index.count(census, left, unreadable);
         }
         left.values().forEach(census::add);
     }
@@ -122,7 +115,9 @@ public final class MessageIndex {
 
     /** The next messages whose priority a queue's settings require and the index does not know. */
     public List<Slot> withoutPriority(long queue, QueueSettings settings, long from) {
-        if (settings.maxPriority() == 0 && !settings.quorum()) {
+        QueueIndex index = queues.get(queue);
+        boolean needsMarks = settings.quorum() && index != null && (from > 0 || index.hasUnmarked());
+        if (settings.maxPriority() == 0 && !needsMarks) {
             return List.of();
         }
         QueueIndex.Filter filter = settings.maxPriority() > 0

@@ -4,8 +4,11 @@ import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Priorities;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -260,16 +263,50 @@ public final class QueueIndex {
         }
     }
 
-    /** Adds its messages to a census, in order. */
-    void count(Census census) {
-        visitSlots(0, (block, slot, position) -> {
-            census.add(
-                    position,
-                    block.bodyBytes(slot),
-                    state(position),
-                    block.priority(slot),
-                    block.isPersistent(slot),
-                    block.bucket(slot));
+    /** Whether a message may lack a {@linkplain DeliveryState#mark mark}. */
+    boolean hasUnmarked() {
+        for (IndexBlock block : blocks.values()) {
+            if (block.hasUnmarked()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Adds its messages to a census, in order.
+     *
+     * @param unwritten each counts instead of a written message at its position, and is removed unless it comes after all of those
+     * @param unreadable positions that must not be part of a run
+     */
+    void count(Census census, NavigableMap<Long, Stored> unwritten, Set<Long> unreadable) {
+        Set<Long> special = new HashSet<>();
+        for (long position : deliveryCounts == null ? Set.<Long>of() : deliveryCounts.keySet()) {
+            special.add(IndexBlock.baseOf(position));
+        }
+        for (IndexBlock block : blocks.values()) {
+            if (unwritten.isEmpty() && unreadable.isEmpty() && !special.contains(block.base) && block.isPlain()) {
+                block.countRuns(census);
+            } else {
+                countEach(block, census, unwritten);
+            }
+        }
+    }
+
+    private void countEach(IndexBlock each, Census census, NavigableMap<Long, Stored> unwritten) {
+        each.visit(0, (block, slot, position) -> {
+            while (!unwritten.isEmpty() && unwritten.firstKey() < position) {
+                census.add(unwritten.pollFirstEntry().getValue());
+            }
+            if (unwritten.isEmpty() || unwritten.firstKey() != position) {
+                census.add(
+                        position,
+                        block.bodyBytes(slot),
+                        state(position),
+                        block.priority(slot),
+                        block.isPersistent(slot),
+                        block.bucket(slot));
+            }
             return true;
         });
     }

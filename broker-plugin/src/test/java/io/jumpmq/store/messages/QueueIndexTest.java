@@ -2,10 +2,13 @@ package io.jumpmq.store.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.LogListener.Recovered;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -76,6 +79,36 @@ class QueueIndexTest {
                 (position, place, size, body) ->
                         found.add(new Entry(position, place, size, body, last[0], index.bucket(position))));
         return found;
+    }
+
+    /** Any unreadable position makes the index count each message by itself. */
+    @Test
+    void countingRunsAgreesWithCountingEachMessage() {
+        SplittableRandom random = new SplittableRandom(1);
+        for (int step = 0; step < 12_000; step++) {
+            index.put(BASE + step, 8, 64, random.nextInt(1000), (place, size) -> {});
+            if (step > 4_000 && random.nextInt(4) == 0) {
+                index.remove(BASE + random.nextInt(4_000, step));
+            }
+        }
+        List.of(5_000, 7_000, 9_000).forEach(step -> put(BASE + step));
+        index.prioritize(BASE + 5_000, 7);
+        index.returned(BASE + 7_000, DeliveryState.of(2, null));
+        index.setBucket(BASE + 9_000, 3);
+        assertThat(inventory(Set.of())).isEqualTo(inventory(Set.of(0L)));
+        assertThat(recovered(Set.of())).usingRecursiveComparison().isEqualTo(recovered(Set.of(0L)));
+    }
+
+    private Inventory inventory(Set<Long> unreadable) {
+        Census.OfReplica census = new Census.OfReplica(unreadable);
+        index.count(census, new TreeMap<>(), unreadable);
+        return census.result(null);
+    }
+
+    private Recovered recovered(Set<Long> unreadable) {
+        Census.OfQueue census = new Census.OfQueue();
+        index.count(census, new TreeMap<>(), unreadable);
+        return census.result(-1, null);
     }
 
     @Test
