@@ -27,14 +27,14 @@ final class Growth {
     private Growth() {}
 
     static void measure(Round round) throws IOException, InterruptedException {
-        int backlog = 25_000 * Settings.seconds();
+        int backlog = 15_000 * Settings.seconds();
         List<Dimension> dimensions = List.of(
                 new Dimension("queues on a ring", 48, Growth::queues),
                 new Dimension("connections, batched", 48, Growth::connections),
                 new Dimension("messages of backlog, batched", backlog, Growth::backlog));
         Workload warmUp = broker -> {
             backlog(2 * backlog).run(broker);
-            return Workload.warmUp(48, LOAD + " -y 4 -Y 12").run(broker);
+            return Workload.warmUp(4, LOAD + " -y 4").run(broker);
         };
         try (Contestant jumpMq = new Contestant(JumpMq.current(), Broker.Layout.SINGLE, warmUp)) {
             for (Dimension dimension : dimensions) {
