@@ -119,7 +119,6 @@ public final class Controller {
         }
         loop.scheduleTick(this::tick, HEARTBEAT_MILLIS);
         if (host.catalog().cluster().replicates()) {
-            detector.advance(loop.nowMillis(), host.leader() != null);
             update();
             rehearse();
             if (host.followsLog()) {
@@ -157,6 +156,7 @@ public final class Controller {
         if (!isRunning) {
             return;
         }
+        detector.advance(loop.nowMillis(), host.leader() != null);
         List<Incarnation> others = others();
         detector.watch(others);
         others.stream()

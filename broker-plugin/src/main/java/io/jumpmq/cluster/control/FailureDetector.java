@@ -30,6 +30,10 @@ final class FailureDetector {
         boolean wasHeard;
         boolean isLost;
         long silentMillis;
+
+        /** How long it has reported this node as lost. */
+        long deafMillis;
+
         Heartbeat last = Heartbeat.NONE;
 
         Peer(Incarnation incarnation) {
@@ -71,6 +75,7 @@ final class FailureDetector {
         for (Peer peer : peers.values()) {
             peer.silentMillis += peer.wasHeard || expectsAll ? step : 0;
             peer.isLost |= peer.silentMillis >= SILENCE_MILLIS + extensionMillis;
+            peer.deafMillis = peer.hasLost(self) ? peer.deafMillis + step : 0;
         }
     }
 
@@ -111,6 +116,11 @@ final class FailureDetector {
         return peer == null ? 0 : peer.last.spareDiskBytes();
     }
 
+    /** Whether a peer does not hear this node. After a stall of this node, the peer first gets time to hear it again. */
+    private boolean isDeaf(Peer peer) {
+        return peer.hasLost(self) && peer.deafMillis >= Math.min(extensionMillis, SILENCE_MILLIS);
+    }
+
     /** The agreed availability, corrected by what this node knows. A node that it has no evidence about stays as it is. */
     NodeAvailability correct(NodeAvailability agreed) {
         List<NodeId> down = new ArrayList<>();
@@ -118,7 +128,8 @@ final class FailureDetector {
         List<NodeAvailability.Cut> cuts = new ArrayList<>();
         for (Peer peer : peers.values()) {
             NodeId node = peer.incarnation.node();
-            if (peer.isLost || peer.hasLost(self) || (!peer.wasHeard && !agreed.isUp(node))) {
+            boolean staysDown = !agreed.isUp(node) && (!peer.wasHeard || peer.hasLost(self));
+            if (peer.isLost || isDeaf(peer) || staysDown) {
                 down.add(node);
                 continue;
             }

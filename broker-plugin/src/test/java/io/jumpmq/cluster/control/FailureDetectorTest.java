@@ -50,6 +50,18 @@ class FailureDetectorTest {
     }
 
     @Test
+    void aPeerThatLostThisNodeDuringItsStallIsDownOnlyIfThatLasts() {
+        nowMillis += 3_000;
+        run(250, true);
+        hear(B, SELF);
+        run(1_750, true);
+        assertThat(detector.correct(ALL_UP)).isEqualTo(ALL_UP);
+        hear(B, SELF);
+        run(250, true);
+        assertThat(detector.correct(ALL_UP).down()).containsExactly(B.node());
+    }
+
+    @Test
     void aStallOfThisNodeExtendsTheTimeoutForAWhile() {
         nowMillis += 3_000;
         run(4_000, true);
