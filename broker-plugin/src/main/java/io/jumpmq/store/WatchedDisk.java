@@ -68,6 +68,12 @@ final class WatchedDisk extends ForwardingDisk {
     }
 
     @Override
+    public synchronized void recycle(String name, String next) throws IOException {
+        keys.remove(name);
+        super.recycle(name, next);
+    }
+
+    @Override
     public synchronized void replace(String name, ByteBuffer content) throws IOException {
         super.replace(name, content);
         if (!SegmentSummary.isSummary(name)) {

@@ -36,6 +36,11 @@ public interface Disk {
     /** Deletes a file if it is there. */
     void delete(String name) throws IOException;
 
+    /** Deletes a file, and may reuse its blocks for the file that is {@linkplain #create created} next under another name. */
+    default void recycle(String name, String next) throws IOException {
+        delete(name);
+    }
+
     /** Replaces a small file at once: after a crash there is the old or the new one. */
     void replace(String name, ByteBuffer content) throws IOException;
 

@@ -8,7 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** A directory of the file system. What goes wrong is told with the file's name. */
@@ -19,6 +21,9 @@ public final class FileDisk implements Disk {
     private static final int ZEROS_PER_FLUSH = 4 * ZERO_BYTES;
 
     private final Path directory;
+
+    /** Guarded by itself. */
+    private final Set<ChannelFile> openFiles = new HashSet<>();
 
     /** Whether the directory may have to be made before the first file. */
     private boolean isMissing;
@@ -65,7 +70,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public File create(String name, long size, ByteBuffer head) throws IOException {
-        put(name, channel -> {
+        put(name, size, channel -> {
             // Blocks that are really there, so that flushing what is written to them changes no more than their
             // contents.
             ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZERO_BYTES, size));
@@ -84,10 +89,33 @@ public final class FileDisk implements Disk {
     @Override
     public File open(String name) throws IOException {
         Path file = directory.resolve(name);
+        synchronized (openFiles) {
+            try {
+                ChannelFile opened = new ChannelFile(
+                        file, FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE));
+                openFiles.add(opened);
+                return opened;
+            } catch (IOException e) {
+                throw FileFailure.of(file, "opened", e);
+            }
+        }
+    }
+
+    /** A file that is still open, as it is during a backup, must keep its content, and is only deleted. */
+    @Override
+    public void recycle(String name, String next) throws IOException {
+        Path file = directory.resolve(name);
         try {
-            return new ChannelFile(file, FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE));
+            synchronized (openFiles) {
+                if (openFiles.stream().anyMatch(open -> open.path.equals(file)) || !Files.isRegularFile(file)) {
+                    Files.deleteIfExists(file);
+                    return;
+                }
+                Files.move(file, directory.resolve(next + UNFINISHED), StandardCopyOption.ATOMIC_MOVE);
+            }
+            Directories.flush(directory); // After a crash, the old name must not lead to the new content.
         } catch (IOException e) {
-            throw FileFailure.of(file, "opened", e);
+            throw FileFailure.of(file, "reused", e);
         }
     }
 
@@ -103,7 +131,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public void replace(String name, ByteBuffer content) throws IOException {
-        put(name, channel -> writeFully(channel, content, 0));
+        put(name, content.remaining(), channel -> writeFully(channel, content, 0));
     }
 
     /** Writes what a file is to hold. */
@@ -112,18 +140,14 @@ public final class FileDisk implements Disk {
     }
 
     /** Writes and flushes it under another name first: there is the whole of it, or what was there before. */
-    private void put(String name, Filling filling) throws IOException {
+    private void put(String name, long size, Filling filling) throws IOException {
         if (isMissing) {
             make();
         }
         Path file = directory.resolve(name);
         Path unfinished = directory.resolve(name + UNFINISHED);
-        try (FileChannel channel = FileChannel.open(
-                unfinished,
-                StandardOpenOption.CREATE,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                StandardOpenOption.WRITE)) {
-            filling.fill(channel);
+        try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            filling.fill(channel.truncate(size));
             channel.force(true);
         } catch (IOException e) {
             NotWrittenException told = new NotWrittenException(FileFailure.text(file, "written", e), e);
@@ -170,7 +194,15 @@ public final class FileDisk implements Disk {
         }
     }
 
-    private record ChannelFile(Path path, FileChannel channel) implements File {
+    private final class ChannelFile implements File {
+        private final Path path;
+        private final FileChannel channel;
+
+        ChannelFile(Path path, FileChannel channel) {
+            this.path = path;
+            this.channel = channel;
+        }
+
         @Override
         public String name() {
             return String.valueOf(path.getFileName());
@@ -228,6 +260,9 @@ public final class FileDisk implements Disk {
         @Override
         public void close() throws IOException {
             channel.close();
+            synchronized (openFiles) {
+                openFiles.remove(this);
+            }
         }
     }
 }

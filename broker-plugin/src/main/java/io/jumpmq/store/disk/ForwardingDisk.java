@@ -33,6 +33,11 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
+    public void recycle(String name, String next) throws IOException {
+        disk.recycle(name, next);
+    }
+
+    @Override
     public void replace(String name, ByteBuffer content) throws IOException {
         disk.replace(name, content);
     }

@@ -156,7 +156,8 @@ public final class Records {
         return bucket == Stored.NO_BUCKET ? 0 : Short.BYTES;
     }
 
-    public static void putMessage(ByteBuffer out, long queue, Stored stored, int state, byte[] exchange) {
+    /** Puts a message's payload up to its body. */
+    public static void putMessageHead(ByteBuffer out, long queue, Stored stored, int state, byte[] exchange) {
         Message message = stored.message();
         Stamp stamp = stored.stamp();
         byte[] header = message.header().encoded();
@@ -176,8 +177,7 @@ public final class Records {
                 .put((byte) message.routingKey().length)
                 .put(message.routingKey())
                 .putInt(header.length)
-                .put(header)
-                .put(message.body());
+                .put(header);
     }
 
     private static void putBucket(ByteBuffer out, int bucket) {
@@ -244,6 +244,15 @@ public final class Records {
         while ((out.position() - start) % ALIGNMENT != 0) {
             out.put((byte) 0);
         }
+    }
+
+    /** Fills in the envelope of a payload that begins in the buffer and ends with a body. The caller adds the body and the padding. */
+    public void sealWithBody(ByteBuffer out, int start, byte[] body, long segment, long offset) {
+        int end = out.position();
+        out.putInt(start, end - start - ENVELOPE + body.length);
+        checksum(out, start + ENVELOPE, end, segment, offset);
+        crc.update(body);
+        out.putInt(start + Integer.BYTES, (int) crc.getValue());
     }
 
     /** The CRC-32C of a buffer's bytes before its position. */

@@ -42,6 +42,9 @@ public final class MessageSegments {
 
         /** Whether {@link #take} has a file of such a size at hand, whatever room the disk has. */
         boolean isReady(long size);
+
+        /** Takes back the file of a discarded segment, to delete or reuse it. */
+        void giveBack(String name) throws IOException;
     }
 
     /**
@@ -149,9 +152,9 @@ public final class MessageSegments {
         int state = DeliveryState.of(stored);
         byte[] exchange = message.exchange().getBytes(UTF_8);
         int size = Records.messageSize(stored, exchange.length);
-        Records.putMessage(writer.beginMessage(size), queue, stored, state, exchange);
-        long offset = writer.endRecord();
         int body = message.body().length;
+        Records.putMessageHead(writer.beginMessage(size, body), queue, stored, state, exchange);
+        long offset = writer.endRecord(message.body());
         boolean isNew = index.put(queue, position, writer.active(), offset, size, body);
         index.of(queue).appended(stored, state, isNew);
         if (!isNew) {
@@ -314,7 +317,7 @@ public final class MessageSegments {
     public void discard(Segment segment) throws IOException {
         segment.file.close();
         disk.delete(SegmentSummary.name(segment.number));
-        disk.delete(segment.file.name());
+        supply.giveBack(segment.file.name());
     }
 
     /** Closes all files; writes nothing. */

@@ -16,6 +16,9 @@ import org.slf4j.LoggerFactory;
 public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
 
+    /** A discarded file is kept for reuse while the log needs a new file at least this often. */
+    private static final long REUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     /** A file that is ready. */
     private record Ready(long number, Disk.File file, long size) {}
 
@@ -30,6 +33,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private final ExecutorService chores;
     private final LongSupplier nanoTime;
     private long lastTaken;
+    private volatile long takenNanos;
+
+    /** The newest discarded file, which the next file will reuse. Guarded by this. */
+    private @Nullable String discarded;
+
     private volatile boolean preparing;
     private volatile boolean noRoom;
     private volatile boolean started;
@@ -65,10 +73,24 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         }
         Disk.File file = next != null ? next.file : create(number, size);
         lastTaken = number;
+        takenNanos = nanoTime.getAsLong();
         if (started) {
             prepareNext(segmentBytes);
         }
         return file;
+    }
+
+    @Override
+    public synchronized void giveBack(String name) throws IOException {
+        deleteDiscarded();
+        discarded = name;
+    }
+
+    private synchronized void deleteDiscarded() throws IOException {
+        if (discarded != null) {
+            disk.delete(discarded);
+            discarded = null;
+        }
     }
 
     /** If not, it is being made, or there is no room for it yet. */
@@ -123,9 +145,16 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     private Disk.File create(long number, long size) throws IOException {
         String name = Segment.name(number);
+        if (disk.usableBytes() < size) {
+            deleteDiscarded();
+        }
         long usable = disk.usableBytes();
         if (usable < size) { // Not found out by filling what others need, too.
             throw new NotWrittenException("messages/" + name, size, usable);
+        }
+        if (discarded != null) {
+            disk.recycle(discarded, name);
+            discarded = null;
         }
         return disk.create(name, size, Segment.head(number));
     }
@@ -178,12 +207,15 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         }
     }
 
-    /** Measures the free space and retries what failed: in the background, every so often. */
-    public void check(long everyMillis) {
+    /** Deletes a file that is not worth keeping, measures the free space and retries what failed: in the background, every so often. */
+    public void check(long everyMillis, boolean needsRoom) {
         long now = nanoTime.getAsLong();
         if (checkedNanos == 0 || now - checkedNanos > TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
             checkedNanos = now;
             chores.execute(this::runInOrder);
+            if (needsRoom || now - takenNanos > REUSE_NANOS) {
+                run(this::deleteDiscarded);
+            }
             chores.execute(this::measure);
             if (noRoom && !preparing) {
                 prepareNext(segmentBytes); // Nobody may ask for it: publishers wait.
@@ -200,6 +232,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             if (next != null) {
                 next.file.close();
             }
+            deleteDiscarded();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException e) {

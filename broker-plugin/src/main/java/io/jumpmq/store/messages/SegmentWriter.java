@@ -19,7 +19,9 @@ final class SegmentWriter {
     /** Ranges must be written before their segments go, or a crash could keep a part of one. So they have a reserve of their own. */
     private static final int RANGE_SHARE = 4;
 
-    private static final int BUFFER = 1 << 20;
+    private static final int BUFFER = 256 << 10;
+
+    private static final byte[] PADDING = new byte[Records.ALIGNMENT];
 
     private final Supply supply;
     private final long segmentBytes;
@@ -108,22 +110,27 @@ final class SegmentWriter {
 
     /** Begins a message's record, in a new segment if need be: what it says is to be put, then {@link #endRecord} called. */
     ByteBuffer beginMessage(int size) throws IOException {
-        return beginRecord(size, reserved);
+        return beginMessage(size, 0);
+    }
+
+    /** As {@link #beginMessage(int)}, for a record whose body is passed to {@link #endRecord(byte[])} and not put. */
+    ByteBuffer beginMessage(int size, int bodyBytes) throws IOException {
+        return beginRecord(size + reserved, size - bodyBytes);
     }
 
     /** As {@link #beginMessage}, for what is no message. */
     ByteBuffer beginNote(int size) throws IOException {
-        return beginRecord(size, 0);
+        return beginRecord(size, size);
     }
 
-    private ByteBuffer beginRecord(int size, int keepFree) throws IOException {
-        if (!fits(size + keepFree)) {
-            roll(size + keepFree);
+    private ByteBuffer beginRecord(int inSegment, int inBuffer) throws IOException {
+        if (!fits(inSegment)) {
+            roll(inSegment);
         }
-        if (buffer.remaining() < size) {
+        if (buffer.remaining() < inBuffer) {
             empty();
-            if (buffer.capacity() < size) {
-                buffer = ByteBuffer.allocateDirect(size);
+            if (buffer.capacity() < inBuffer) {
+                buffer = ByteBuffer.allocateDirect(inBuffer);
             }
         }
         start = buffer.position();
@@ -140,6 +147,28 @@ final class SegmentWriter {
         records.seal(buffer, start, active.number, offset);
         active.end += buffer.position() - start;
         return offset;
+    }
+
+    /** As {@link #endRecord()}, after a body that may be larger than the buffer. */
+    long endRecord(byte[] body) throws IOException {
+        long offset = active.end;
+        int length = buffer.position() - start + body.length;
+        records.sealWithBody(buffer, start, body, active.number, offset);
+        put(body, body.length);
+        put(PADDING, Records.padded(length) - length);
+        active.end += Records.padded(length);
+        return offset;
+    }
+
+    private void put(byte[] bytes, int length) throws IOException {
+        int from = 0;
+        while (length - from > buffer.remaining()) {
+            int part = buffer.remaining();
+            buffer.put(bytes, from, part);
+            from += part;
+            empty();
+        }
+        buffer.put(bytes, from, length - from);
     }
 
     /** Goes on in a new segment. The old one is flushed first: only the last may end in the middle of a record. */

@@ -391,5 +391,10 @@ public final class StoreInspection implements AutoCloseable {
         public boolean isReady(long size) {
             return false;
         }
+
+        @Override
+        public void giveBack(String name) throws IOException {
+            throw new IOException("an inspection is read-only");
+        }
     }
 }

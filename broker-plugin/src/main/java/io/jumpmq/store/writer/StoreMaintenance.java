@@ -81,7 +81,7 @@ final class StoreMaintenance {
         }
         tellOfDamage();
         check(now);
-        files.check(CHECK_MILLIS);
+        files.check(CHECK_MILLIS, isLowOnDisk());
         noteAlarm();
     }
 

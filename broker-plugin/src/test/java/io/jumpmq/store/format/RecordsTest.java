@@ -31,7 +31,8 @@ class RecordsTest {
 
     private static String written(Message message) {
         ByteBuffer out = ByteBuffer.allocate(200);
-        Records.putMessage(out, 258, new Stored(3, message, Long.MAX_VALUE, 2, null), 2, "ex".getBytes(UTF_8));
+        Records.putMessageHead(out, 258, new Stored(3, message, Long.MAX_VALUE, 2, null), 2, "ex".getBytes(UTF_8));
+        out.put(message.body());
         return HexFormat.of().formatHex(out.array(), 0, out.position());
     }
 

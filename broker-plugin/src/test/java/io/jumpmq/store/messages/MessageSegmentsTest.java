@@ -179,6 +179,11 @@ public class MessageSegmentsTest {
             public boolean isReady(long size) {
                 return true;
             }
+
+            @Override
+            public void giveBack(String name) throws IOException {
+                disk.delete(name);
+            }
         };
     }
 
@@ -199,6 +204,11 @@ public class MessageSegmentsTest {
             @Override
             public boolean isReady(long size) {
                 return !full[0];
+            }
+
+            @Override
+            public void giveBack(String name) throws IOException {
+                disk.delete(name);
             }
         };
         MessageSegments log = MessageSegments.open(disk, supply, SEGMENT);
@@ -625,6 +635,11 @@ public class MessageSegmentsTest {
             @Override
             public boolean isReady(long size) {
                 return room[0];
+            }
+
+            @Override
+            public void giveBack(String name) throws IOException {
+                disk.delete(name);
             }
         };
         MessageSegments log = MessageSegments.open(disk, supply, SEGMENT);
