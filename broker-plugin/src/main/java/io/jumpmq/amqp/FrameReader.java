@@ -20,11 +20,15 @@ public final class FrameReader {
     static final int END = 206;
     static final int PREFIX = 7;
 
+    /** A body frame is taken in parts once so much of its payload has arrived. */
+    private static final int MIN_FIRST_PART = 2 << 10;
+
     private long payloadMax;
     private int type;
     private int channel;
     private int payloadIndex;
     private int payloadLength;
+    private int missingBytes;
 
     /** A reader of frames of up to {@code frameMax} octets, overhead included; 0: any size. */
     public FrameReader(int frameMax) {
@@ -58,14 +62,68 @@ public final class FrameReader {
         }
         type = in.getUnsignedByte(start);
         channel = in.getUnsignedShort(start + 1);
-        payloadIndex = start + PREFIX;
-        payloadLength = (int) length;
+        takeToEnd(in, start + PREFIX, (int) length);
+        return true;
+    }
+
+    /**
+     * Like {@link #next}, but takes a long body frame in parts as it arrives, so that it need not be copied into one buffer.
+     * The last part is never empty, and is taken only together with a valid end octet.
+     */
+    public boolean nextPart(ByteBuf in) {
+        if (missingBytes == 0) {
+            return next(in) || firstPart(in);
+        }
+        int missing = missingBytes;
+        if (in.readableBytes() <= missing) {
+            return takePart(in, in.readerIndex(), missing);
+        }
+        missingBytes = 0;
+        takeToEnd(in, in.readerIndex(), missing);
+        return true;
+    }
+
+    private boolean firstPart(ByteBuf in) {
+        int start = in.readerIndex();
+        if (in.readableBytes() < PREFIX + MIN_FIRST_PART || in.getByte(start) != BODY) {
+            return false;
+        }
+        type = BODY;
+        channel = in.getUnsignedShort(start + 1);
+        return takePart(in, start + PREFIX, in.getInt(start + 3));
+    }
+
+    private boolean takePart(ByteBuf in, int index, int missing) {
+        int length = Math.min(in.writerIndex() - index, missing - 1);
+        if (length <= 0) {
+            return false;
+        }
+        payloadIndex = index;
+        payloadLength = length;
+        missingBytes = missing - length;
+        in.readerIndex(index + length);
+        return true;
+    }
+
+    /** The bytes of the frame's payload that later {@linkplain #nextPart parts} will bring. */
+    public int missingBytes() {
+        return missingBytes;
+    }
+
+    /** Returns to an earlier state: the buffer's reader index and the {@link #missingBytes} at that time. */
+    public void rewind(ByteBuf in, int index, int missing) {
+        in.readerIndex(index);
+        missingBytes = missing;
+    }
+
+    private void takeToEnd(ByteBuf in, int index, int length) {
+        payloadIndex = index;
+        payloadLength = length;
         int end = in.getUnsignedByte(payloadIndex + payloadLength);
         if (end != END) {
             throw new AmqpException(ReplyCode.FRAME_ERROR, snippet(in) + ": {invalid_frame_end_marker," + end + "}");
         }
         in.readerIndex(payloadIndex + payloadLength + 1);
-        return true;
     }
 
     /** The frame's type and how it begins, in RabbitMQ's words, to be told to whom it came from. */

@@ -49,15 +49,34 @@ public final class FrameWriter {
 
     /** The same, into what was {@linkplain #claim claimed}. */
     public static void content(ByteBuffer out, int channel, byte[] properties, byte[] body, int frameMax) {
+        header(out, channel, properties, body.length);
+        int max = payloadMax(frameMax);
+        for (int left = body.length; left > 0; left -= max) {
+            body(out, channel, body, body.length - left, Math.min(max, left));
+        }
+    }
+
+    /** A content's header frame. */
+    public static void header(ByteBuffer out, int channel, byte[] properties, int bodyBytes) {
         begin(out, FrameReader.HEADER, channel, HEADER_FIXED + properties.length);
         out.putInt(CONTENT_CLASS << Short.SIZE); // And a weight of 0.
-        end(out.putLong(body.length).put(properties));
-        int max = frameMax == 0 ? Integer.MAX_VALUE : frameMax - FrameReader.OVERHEAD;
-        for (int left = body.length; left > 0; left -= max) {
-            int length = Math.min(max, left);
-            begin(out, FrameReader.BODY, channel, length);
-            end(out.put(body, body.length - left, length));
-        }
+        end(out.putLong(bodyBytes).put(properties));
+    }
+
+    /** How many octets {@link #header} writes. */
+    public static int headerLength(byte[] properties) {
+        return FrameReader.OVERHEAD + HEADER_FIXED + properties.length;
+    }
+
+    /** One body frame. */
+    public static void body(ByteBuffer out, int channel, byte[] body, int from, int length) {
+        begin(out, FrameReader.BODY, channel, length);
+        end(out.put(body, from, length));
+    }
+
+    /** The longest payload of a frame; a {@code frameMax} of 0 means any size. */
+    public static int payloadMax(int frameMax) {
+        return frameMax == 0 ? Integer.MAX_VALUE : frameMax - FrameReader.OVERHEAD;
     }
 
     /**
@@ -73,9 +92,8 @@ public final class FrameWriter {
 
     /** How many octets {@link #content} writes. */
     public static int contentLength(byte[] properties, byte[] body, int frameMax) {
-        int max = frameMax == 0 ? Integer.MAX_VALUE : frameMax - FrameReader.OVERHEAD;
-        int frames = body.length == 0 ? 0 : (body.length - 1) / max + 1;
-        return FrameReader.OVERHEAD * (frames + 1) + HEADER_FIXED + properties.length + body.length;
+        int frames = body.length == 0 ? 0 : (body.length - 1) / payloadMax(frameMax) + 1;
+        return headerLength(properties) + FrameReader.OVERHEAD * frames + body.length;
     }
 
     /** A heartbeat. */

@@ -60,10 +60,10 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private final SocketCounters counters;
     private final Runnable flush = this::flush;
     private final Runnable tick = this::tick;
+    private final UnreadBytes unread = new UnreadBytes();
 
     private @Nullable ChannelHandlerContext context;
     private @Nullable Connection connection;
-    private @Nullable ByteBuf unread;
     private @Nullable ByteBuf out;
     private Ticks.@Nullable Group ticking;
     private @Nullable LingeringClose lingering;
@@ -185,44 +185,38 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             lingering.drop(read);
             return;
         }
-        ByteBuf before = unread;
-        if (before == null) {
-            unread = read;
-        } else {
-            try {
-                unread = before.discardReadBytes().writeBytes(read);
-            } finally {
-                read.release();
-            }
-        }
+        unread.add(read);
         decode();
     }
 
     /** Lets the connection take what it can, and keeps the rest. */
     private void decode() {
-        Connection reader = connection;
-        ByteBuf in = unread;
-        if (reader == null || busy || lingering != null) {
+        if (connection == null || busy || lingering != null) {
             return;
         }
-        if (in != null) {
+        if (unread.size() > 0) {
             busy = true;
-            run(() -> reader.onBytes(in));
+            run(() -> unread.decode(this::offer));
             busy = false;
             if (lingering != null) {
-                dropUnread();
+                unread.clear();
                 return;
             }
-            keep(in);
         }
         readOn(connection);
+    }
+
+    /** The first bytes choose the protocol, and so replace the connection. */
+    private void offer(ByteBuf in) {
+        if (connection != null) {
+            connection.onBytes(in);
+        }
     }
 
     /** Reads on, unless the connection has enough. */
     private void readOn(@Nullable Connection reader) {
         if (reader != null) {
-            ByteBuf rest = unread;
-            boolean tooMuch = reader.isSuspended() && rest != null && rest.readableBytes() >= MAX_UNREAD_BYTES;
+            boolean tooMuch = reader.isSuspended() && unread.size() >= MAX_UNREAD_BYTES;
             read(!tooMuch && !waits(reader));
         }
     }
@@ -244,29 +238,11 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         decode();
     }
 
-    private void dropUnread() {
-        if (unread != null) {
-            unread.release();
-            unread = null;
-        }
-    }
-
-    private void keep(ByteBuf in) {
-        if (!in.isReadable()) {
-            in.release();
-            unread = null;
-        } else if (in.capacity() > 2 * in.readableBytes()) {
-            // The rest of a frame: in a buffer of its own, so that the large one goes back to its pool.
-            unread = in.alloc().buffer(in.readableBytes() * 2).writeBytes(in);
-            in.release();
-        }
-    }
-
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         if (ctx.channel().isWritable() && connection != null) {
             run(connection::onWritable);
-            if (unread != null) {
+            if (unread.size() > 0) {
                 resume(); // Later: what was written may have been an answer, in the middle of decoding.
             }
         }
@@ -291,7 +267,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (ended != null) {
             run(ended::onClosed);
         }
-        dropUnread();
+        unread.clear();
         if (out != null) {
             out.release();
             out = null;
@@ -422,7 +398,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             if (closing && lingering == null) {
                 lingering = new LingeringClose(ctx);
                 if (!busy) {
-                    dropUnread();
+                    unread.clear();
                 }
             }
         }

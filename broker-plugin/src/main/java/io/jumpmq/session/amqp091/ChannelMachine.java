@@ -1,6 +1,5 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.ReplyAddresses;
@@ -98,14 +97,14 @@ final class ChannelMachine {
         return isOpen() && content.expectsMethod() && topology.isChange(frame.method());
     }
 
-    void onFrame(int type, ByteBuf in, int index, int length) {
-        if (type == FrameReader.METHOD) {
-            onMethodFrame(in, index, length);
+    void onFrame(InboundFrames frame) {
+        if (frame.isMethod()) {
+            onMethodFrame(frame.buffer(), frame.payloadIndex(), frame.payloadLength());
             return;
         }
         if (isOpen()) {
             connection.during(content.expectsMethod() ? 0 : Method.BasicPublish.ID);
-            if (content.onFrame(type, in, index, length)) {
+            if (content.onFrame(frame)) {
                 publishing.publish(content);
             }
         }

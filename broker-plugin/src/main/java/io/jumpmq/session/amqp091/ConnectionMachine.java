@@ -53,7 +53,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
                     return;
                 }
                 if (state().defers(frames)) {
-                    in.readerIndex(start);
+                    frames.putBack();
                     return;
                 }
                 number = frames.channel();
@@ -65,7 +65,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
                 }
             } catch (AmqpException e) {
                 if (state().defersMistakes()) {
-                    in.readerIndex(start);
+                    frames.putBack();
                     return;
                 }
                 fail(number, e);

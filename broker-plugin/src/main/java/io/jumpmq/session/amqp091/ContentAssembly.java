@@ -57,20 +57,21 @@ final class ContentAssembly {
      *
      * @throws AmqpException when another frame is due, or the content breaks a rule
      */
-    boolean onFrame(int type, ByteBuf in, int index, int length) {
+    boolean onFrame(InboundFrames frame) {
+        int type = frame.type();
         return switch (expects) {
             case METHOD -> throw unexpected("expected method frame, got non method frame instead");
             case HEADER -> {
                 if (type != FrameReader.HEADER) {
                     throw unexpected("expected content header for class 60, got non content header frame instead");
                 }
-                yield onHeader(in, index, length);
+                yield onHeader(frame.buffer(), frame.payloadIndex(), frame.payloadLength());
             }
             case BODY -> {
                 if (type != FrameReader.BODY) {
                     throw unexpected("expected content body, got non content body frame instead");
                 }
-                yield onBody(in, index, length);
+                yield onBody(frame);
             }
         };
     }
@@ -124,17 +125,18 @@ final class ContentAssembly {
         return true;
     }
 
-    private boolean onBody(ByteBuf in, int index, int length) {
-        if (length > bodySize - received) {
+    private boolean onBody(InboundFrames frame) {
+        int length = frame.payloadLength();
+        int excess = length + frame.missingBytes() - (bodySize - received);
+        if (excess > 0) {
             throw new AmqpException(
                     ReplyCode.FRAME_ERROR,
-                    "content body exceeds its declared size of " + bodySize + " bytes by "
-                            + (length - (bodySize - received)));
+                    "content body exceeds its declared size of " + bodySize + " bytes by " + excess);
         }
         if (received + length > body.length) {
             grow(received + length);
         }
-        in.getBytes(index, body, received, length);
+        frame.buffer().getBytes(frame.payloadIndex(), body, received, length);
         received += length;
         if (received < bodySize) {
             return false;

@@ -40,10 +40,7 @@ final class ContentWriter {
             byte[] consumerTag, long tag, boolean redelivered, byte[] exchange, Message message, byte[] properties) {
         byte[] key = message.routingKey();
         int method = FIXED_DELIVERY + consumerTag.length + exchange.length + key.length;
-        int length = FrameReader.OVERHEAD
-                + method
-                + FrameWriter.contentLength(properties, message.body(), connection.frameMax());
-        ByteBuffer out = FrameWriter.claim(connection.reserve(length), length);
+        ByteBuffer out = claim(FrameReader.OVERHEAD + method + headLength(properties, message.body()));
         FrameWriter.begin(out, FrameReader.METHOD, number, method);
         out.putInt(Method.BasicDeliver.ID);
         out.put((byte) consumerTag.length).put(consumerTag);
@@ -51,7 +48,7 @@ final class ContentWriter {
         out.put((byte) exchange.length).put(exchange);
         out.put((byte) key.length).put(key);
         FrameWriter.end(out);
-        FrameWriter.content(out, number, properties, message.body(), connection.frameMax());
+        content(out, properties, message.body());
     }
 
     void getOk(long tag, Delivery delivery, int left, QueueRecord queue) {
@@ -107,12 +104,29 @@ final class ContentWriter {
     }
 
     private void content(byte[] properties, byte[] body) {
-        FrameWriter.content(
-                connection.reserve(FrameWriter.contentLength(properties, body, connection.frameMax())),
-                number,
-                properties,
-                body,
-                connection.frameMax());
+        content(claim(headLength(properties, body)), properties, body);
+    }
+
+    /** The length of the header frame and the first body frame. */
+    private int headLength(byte[] properties, byte[] body) {
+        int first = Math.min(body.length, FrameWriter.payloadMax(connection.frameMax()));
+        return FrameWriter.headerLength(properties) + (first == 0 ? 0 : FrameReader.OVERHEAD + first);
+    }
+
+    /** Each further body frame is claimed separately, because the allocator does not pool large buffers. */
+    private void content(ByteBuffer head, byte[] properties, byte[] body) {
+        FrameWriter.header(head, number, properties, body.length);
+        int max = FrameWriter.payloadMax(connection.frameMax());
+        int from = 0;
+        while (from < body.length) {
+            int length = Math.min(max, body.length - from);
+            FrameWriter.body(from == 0 ? head : claim(FrameReader.OVERHEAD + length), number, body, from, length);
+            from += length;
+        }
+    }
+
+    private ByteBuffer claim(int length) {
+        return FrameWriter.claim(connection.reserve(length), length);
     }
 
     private static void writeShort(ByteBuf out, byte[] bytes) {

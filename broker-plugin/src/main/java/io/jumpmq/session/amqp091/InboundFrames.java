@@ -15,16 +15,30 @@ final class InboundFrames {
 
     private final FrameReader reader = new FrameReader(ConnectionSettings.FRAME_MIN_BYTES);
     private ByteBuf in = Unpooled.EMPTY_BUFFER;
+    private int start;
+    private int missingAtStart;
 
     /** The largest that a client may send from now on. */
     void frameMax(int bytes) {
         reader.frameMax(bytes);
     }
 
-    /** Takes the next frame out of a buffer; false when there is no whole one. */
+    /** Takes the next frame, or the next part of a long body frame, out of a buffer; false when there is none. */
     boolean next(ByteBuf from) {
         in = from;
-        return reader.next(from);
+        start = from.readerIndex();
+        missingAtStart = reader.missingBytes();
+        return reader.nextPart(from);
+    }
+
+    /** Undoes {@link #next}. */
+    void putBack() {
+        reader.rewind(in, start, missingAtStart);
+    }
+
+    /** The bytes of this body frame that have not arrived yet. */
+    int missingBytes() {
+        return reader.missingBytes();
     }
 
     int channel() {

@@ -108,7 +108,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
             channel = channel(frame);
         }
         if (channel != null) {
-            channel.onFrame(frame.type(), frame.buffer(), frame.payloadIndex(), frame.payloadLength());
+            channel.onFrame(frame);
         }
     }
 

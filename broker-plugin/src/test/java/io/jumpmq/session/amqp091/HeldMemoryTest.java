@@ -60,6 +60,50 @@ class HeldMemoryTest {
     }
 
     @Test
+    void aBodyFrameIsTakenAsItArrivesButPublishedOnlyWithItsEndOctet() {
+        SteppedClient client = connectWithQueue();
+        announce(client, 1, FRAME_BYTES);
+        beginFrame(client, FRAME_BYTES, FRAME_BYTES / 2);
+        assertThat(client.unreadBytes()).isZero();
+        tell(client, out -> out.writeZero(FRAME_BYTES / 2));
+        assertThat(memory.heldBytes()).isGreaterThanOrEqualTo(FRAME_BYTES);
+
+        tell(client, out -> out.writeByte(0));
+
+        assertThat(closes(client, Method.ConnectionClose.class)).isEqualTo(501);
+        assertThat(broker.broker().memory().heldBytes()).isLessThan(FRAME_BYTES);
+    }
+
+    @Test
+    void aPartOfAnOverlongFrameDoesNotCompleteTheBody() {
+        SteppedClient client = connectWithQueue();
+        announce(client, 1, FRAME_BYTES);
+
+        beginFrame(client, FRAME_BYTES + 10, FRAME_BYTES);
+
+        assertThat(closes(client, Method.ConnectionClose.class)).isEqualTo(501);
+        assertThat(broker.broker().memory().heldBytes()).isLessThan(FRAME_BYTES);
+    }
+
+    private SteppedClient connectWithQueue() {
+        SteppedClient client = connect();
+        tell(
+                client,
+                out -> FrameWriter.method(
+                        out, 1, new Method.QueueDeclare("q", false, true, false, false, false, FieldTable.EMPTY)));
+        return client;
+    }
+
+    private static void beginFrame(SteppedClient client, int length, int sent) {
+        tell(
+                client,
+                out -> out.writeByte(FrameReader.BODY)
+                        .writeShort(1)
+                        .writeInt(length)
+                        .writeZero(sent));
+    }
+
+    @Test
     void whoHangsUpGivesAllBack() {
         SteppedClient client = connect();
         announce(client, 1, 10 * FRAME_BYTES);

@@ -1,0 +1,101 @@
+package io.jumpmq.transport;
+
+import io.netty.buffer.ByteBuf;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bytes that a connection has received but not decoded. A read usually ends inside a frame. Only the bytes that complete
+ * that frame are copied; the rest of the next read is decoded in place.
+ */
+final class UnreadBytes {
+    /** The most that is copied in the hope of completing a frame. If the frame is longer, the whole read is copied. */
+    static final int BRIDGE_BYTES = 4 << 10;
+
+    private @Nullable ByteBuf first;
+
+    /** Follows {@link #first}. */
+    private @Nullable ByteBuf second;
+
+    /** Appends a read, and releases it later. */
+    void add(ByteBuf read) {
+        if (first == null) {
+            first = read;
+            return;
+        }
+        ByteBuf earlier = second;
+        second = read;
+        if (earlier != null) {
+            append(first, earlier);
+        }
+    }
+
+    int size() {
+        return (first == null ? 0 : first.readableBytes()) + (second == null ? 0 : second.readableBytes());
+    }
+
+    /** Offers all bytes to a decoder, in one or two calls, and keeps those that it leaves. */
+    void decode(Consumer<ByteBuf> decoder) {
+        ByteBuf in = first;
+        if (in == null) {
+            return;
+        }
+        ByteBuf next = second;
+        if (next != null) {
+            boolean isBridged = next.readableBytes() > 2 * BRIDGE_BYTES && bridge(in, next, decoder);
+            second = null;
+            if (isBridged) {
+                first = next;
+                in.release();
+                in = next;
+            } else {
+                append(in, next);
+            }
+        }
+        decoder.accept(in);
+        keepRest(in);
+    }
+
+    /** Decodes the frame that spans both buffers, and returns whether all undecoded bytes are then in the second. */
+    private static boolean bridge(ByteBuf rest, ByteBuf next, Consumer<ByteBuf> decoder) {
+        if (rest.readableBytes() > BRIDGE_BYTES) {
+            return false;
+        }
+        decoder.accept(rest.discardReadBytes().writeBytes(next, BRIDGE_BYTES));
+        if (rest.readableBytes() > BRIDGE_BYTES) {
+            return false;
+        }
+        next.readerIndex(next.readerIndex() - rest.readableBytes());
+        return true;
+    }
+
+    private static void append(ByteBuf to, ByteBuf read) {
+        try {
+            to.discardReadBytes().writeBytes(read);
+        } finally {
+            read.release();
+        }
+    }
+
+    private void keepRest(ByteBuf in) {
+        if (!in.isReadable()) {
+            clear();
+        } else if (in.capacity() > 2 * in.readableBytes()) {
+            // A buffer of its own, so that the large one goes back to its pool.
+            first = in.alloc().buffer(in.readableBytes() * 2).writeBytes(in);
+            in.release();
+        }
+    }
+
+    /** Releases everything. Must not be called by the decoder. */
+    void clear() {
+        if (first != null) {
+            first.release();
+            first = null;
+        }
+        if (second != null) {
+            second.release();
+            second = null;
+        }
+    }
+}
