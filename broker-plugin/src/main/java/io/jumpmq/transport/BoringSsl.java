@@ -55,8 +55,9 @@ final class BoringSsl {
         if (settings.clients() != ClientCertificate.NOT_REQUESTED) {
             throw new SSLException("BoringSSL would refuse client certificates with Ed25519 or P-521 keys");
         }
-        if (!settings.suites().ciphers().isEmpty()) {
-            throw new SSLException("BoringSSL cannot follow a list of ciphers");
+        if (!settings.suites().ciphers().isEmpty()
+                || !settings.suites().versions().contains("TLSv1.3")) {
+            throw new SSLException("BoringSSL serves only TLS 1.3 with all of its ciphers");
         }
         if (!List.of(permitted.getCipherSuites()).containsAll(TLS_13_SUITES)
                 || !List.of(permitted.getProtocols())

@@ -1,10 +1,13 @@
 package io.jumpmq.transport;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.security.KeyStore.PrivateKeyEntry;
+import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -45,21 +48,24 @@ final class TlsAcceptor implements AutoCloseable {
         }
     }
 
-    /** Appends the handlers, with the latest certificate. */
-    synchronized void secure(Channel channel) {
+    void secure(Channel channel) {
+        channel.pipeline().addLast(new ClientHelloReader(this::handlers));
+    }
+
+    /** Uses the latest certificate. BoringSSL lacks some of the ciphers that an older client may need. */
+    private synchronized List<ChannelHandler> handlers(ChannelHandlerContext ctx, boolean offersTls13) {
         PrivateKeyEntry latest = tls.identity();
         if (latest != identity) {
             identity = latest;
             close();
             chooseProvider();
         }
-        if (boringSsl != null) {
-            channel.pipeline().addLast(boringSsl.newHandler(channel.alloc())); // Decrypts a whole read at once.
-        } else {
-            SSLEngine engine = tls.context().createSSLEngine();
-            engine.setUseClientMode(false);
-            channel.pipeline().addLast(new SslHandler(engine), new RecordBatcher());
+        if (boringSsl != null && offersTls13) {
+            return List.of(boringSsl.newHandler(ctx.alloc())); // Decrypts a whole read at once.
         }
+        SSLEngine engine = tls.context().createSSLEngine();
+        engine.setUseClientMode(false);
+        return List.of(new SslHandler(engine), new RecordBatcher());
     }
 
     /** Open connections are not affected. */

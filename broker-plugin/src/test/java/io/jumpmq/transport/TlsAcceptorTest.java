@@ -68,10 +68,14 @@ class TlsAcceptorTest {
     }
 
     private record Pair(EmbeddedChannel client, EmbeddedChannel server) implements AutoCloseable {
-        static Pair connect(TlsAcceptor acceptor, String clientName, String version) throws Exception {
+        static Pair connect(TlsAcceptor acceptor, String clientName, String version, String... ciphers)
+                throws Exception {
             SSLEngine engine = openssl.tls(clientName, "all").context().createSSLEngine();
             engine.setUseClientMode(true);
             engine.setEnabledProtocols(new String[] {version});
+            if (ciphers.length > 0) {
+                engine.setEnabledCipherSuites(ciphers);
+            }
             Pair pair = new Pair(new EmbeddedChannel(new SslHandler(engine)), new EmbeddedChannel());
             acceptor.secure(pair.server);
             while (!pair.client.outboundMessages().isEmpty()) {
@@ -140,13 +144,22 @@ class TlsAcceptorTest {
         try (TlsAcceptor acceptor = new TlsAcceptor(tls(key, ClientCertificate.NOT_REQUESTED))) {
             for (String version : List.of("TLSv1.2", "TLSv1.3")) {
                 try (Pair pair = Pair.connect(acceptor, "rsa", version)) {
-                    assertThat(pair.usesBoringSsl()).isEqualTo(boringSsl);
+                    assertThat(pair.usesBoringSsl()).isEqualTo(boringSsl && version.equals("TLSv1.3"));
                     assertThat(pair.send("hello")).isEqualTo("hello");
                     assertThat(new SocketPeer(pair.server).tls())
                             .isEqualTo(new ConnectionInfo.Tls(
                                     version, engine(pair.client).getSession().getCipherSuite(), null));
                 }
             }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA384", "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256"})
+    void acceptsTheCiphersThatBoringSslLacks(String cipher) throws Exception {
+        try (TlsAcceptor acceptor = new TlsAcceptor(tls("rsa", ClientCertificate.NOT_REQUESTED));
+                Pair pair = Pair.connect(acceptor, "rsa", "TLSv1.2", cipher)) {
+            assertThat(pair.send("hello")).isEqualTo("hello");
         }
     }
 
