@@ -46,7 +46,7 @@ public final class FrameReader {
      * @throws AmqpException when what follows is no frame, or too large a one
      */
     public boolean next(ByteBuf in) {
-        if (in.readableBytes() < PREFIX) {
+        if (in.readableBytes() < PREFIX || missingBytes > 0) {
             return false;
         }
         int start = in.readerIndex();
@@ -67,12 +67,12 @@ public final class FrameReader {
     }
 
     /**
-     * Like {@link #next}, but takes a long body frame in parts as it arrives, so that it need not be copied into one buffer.
+     * When {@link #next} has returned false: takes a long body frame in parts as it arrives, so that it need not be collected first.
      * The last part is never empty, and is taken only together with a valid end octet.
      */
     public boolean nextPart(ByteBuf in) {
         if (missingBytes == 0) {
-            return next(in) || firstPart(in);
+            return firstPart(in);
         }
         int missing = missingBytes;
         if (in.readableBytes() <= missing) {
@@ -110,10 +110,10 @@ public final class FrameReader {
         return missingBytes;
     }
 
-    /** Returns to an earlier state: the buffer's reader index and the {@link #missingBytes} at that time. */
-    public void rewind(ByteBuf in, int index, int missing) {
-        in.readerIndex(index);
-        missingBytes = missing;
+    /** Puts back a frame, or the first part of one, that began at this index. */
+    public void rewind(ByteBuf in, int start) {
+        in.readerIndex(start);
+        missingBytes = 0;
     }
 
     private void takeToEnd(ByteBuf in, int index, int length) {

@@ -39,7 +39,7 @@ class UnreadBytesTest {
                 unread.add(allocator.heapBuffer(length).writeBytes(wire, length));
                 if (random.nextInt(5) > 0) { // A busy connection skips a read, and a suspended one stops early.
                     unread.decode(in -> {
-                        while (random.nextInt(10) > 0 && reader.nextPart(in)) {
+                        while (random.nextInt(10) > 0 && (reader.next(in) || reader.nextPart(in))) {
                             received.writeBytes(in, reader.payloadIndex(), reader.payloadLength());
                         }
                     });

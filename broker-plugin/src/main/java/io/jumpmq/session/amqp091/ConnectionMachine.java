@@ -53,7 +53,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
                     return;
                 }
                 if (state().defers(frames)) {
-                    frames.putBack();
+                    frames.putBack(start);
                     return;
                 }
                 number = frames.channel();
@@ -65,7 +65,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
                 }
             } catch (AmqpException e) {
                 if (state().defersMistakes()) {
-                    frames.putBack();
+                    frames.putBack(start);
                     return;
                 }
                 fail(number, e);

@@ -15,8 +15,6 @@ final class InboundFrames {
 
     private final FrameReader reader = new FrameReader(ConnectionSettings.FRAME_MIN_BYTES);
     private ByteBuf in = Unpooled.EMPTY_BUFFER;
-    private int start;
-    private int missingAtStart;
 
     /** The largest that a client may send from now on. */
     void frameMax(int bytes) {
@@ -26,14 +24,12 @@ final class InboundFrames {
     /** Takes the next frame, or the next part of a long body frame, out of a buffer; false when there is none. */
     boolean next(ByteBuf from) {
         in = from;
-        start = from.readerIndex();
-        missingAtStart = reader.missingBytes();
-        return reader.nextPart(from);
+        return reader.next(from) || reader.nextPart(from);
     }
 
-    /** Undoes {@link #next}. */
-    void putBack() {
-        reader.rewind(in, start, missingAtStart);
+    /** Returns to the start of the frame that was just begun. */
+    void putBack(int start) {
+        reader.rewind(in, start);
     }
 
     /** The bytes of this body frame that have not arrived yet. */
