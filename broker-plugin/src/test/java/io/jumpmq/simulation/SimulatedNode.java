@@ -252,12 +252,21 @@ public final class SimulatedNode {
     /** Stops in order, whatever the storage has to do still. All clients are gone. */
     public void stop() throws IOException {
         settleLoops();
+        awaitDeferredSettlements();
         Map<Long, CompletableFuture<Long>> answers = broker.queues().noteSeen();
         settleLoops();
         Map<Long, Long> seen = new HashMap<>();
         answers.forEach((queue, answer) -> seen.put(queue, answer.join()));
         storage.stop(seen);
         kill();
+    }
+
+    /** As a real node does, for a limited time: the store may have failed, or another node may not answer. */
+    private void awaitDeferredSettlements() {
+        for (int step = 0; step < 1_000 && broker.counters().deferredSettlements().sum() > 0; step++) {
+            work();
+            settleLoops();
+        }
     }
 
     /** Ends between two steps, as a process that is killed. */
