@@ -281,7 +281,7 @@ final class PriorityBacklog implements Backlog {
             firstUnseen = entry.redelivered() ? firstUnseen : Math.min(firstUnseen, entry.position());
         }
         for (QueueEntry entry : held) {
-            if (entry.position() > firstUnseen) {
+            if (entry.position() >= firstUnseen) {
                 storage.recordReturn(entry);
             }
         }
