@@ -20,6 +20,7 @@ import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -287,8 +288,16 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             failed("out of memory for this connection's incoming data: " + cause.getMessage());
         } else if (lingering == null && !isFailureLogged) {
             isFailureLogged = true;
-            LOG.info("{} {} lost: {}", id, who, cause.getMessage() == null ? cause.toString() : cause.getMessage());
+            LOG.info("{} {} lost: {}", id, who, reason(cause));
         }
+    }
+
+    /** Netty's own text for plain input to a TLS port quotes that input, which may hold a password. */
+    private static String reason(Throwable cause) {
+        if (cause instanceof NotSslRecordException || cause.getCause() instanceof NotSslRecordException) {
+            return "the client sent plain data to a TLS port";
+        }
+        return cause.getMessage() == null ? cause.toString() : cause.getMessage();
     }
 
     @Override

@@ -61,11 +61,17 @@ final class TlsAcceptor implements AutoCloseable {
             chooseProvider();
         }
         if (boringSsl != null && offersTls13) {
-            return List.of(boringSsl.newHandler(ctx.alloc())); // Decrypts a whole read at once.
+            return List.of(withoutTimeout(boringSsl.newHandler(ctx.alloc()))); // Decrypts a whole read at once.
         }
         SSLEngine engine = tls.context().createSSLEngine();
         engine.setUseClientMode(false);
-        return List.of(new SslHandler(engine), new RecordBatcher());
+        return List.of(withoutTimeout(new SslHandler(engine)), new RecordBatcher());
+    }
+
+    /** The connection applies {@code handshake_timeout} to TLS and AMQP together, and logs it. */
+    private static SslHandler withoutTimeout(SslHandler handler) {
+        handler.setHandshakeTimeoutMillis(0);
+        return handler;
     }
 
     /** Open connections are not affected. */

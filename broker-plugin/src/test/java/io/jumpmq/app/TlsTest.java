@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -33,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
 
 /** A client with and without trust, on a listener with TLS. The certificate is made for this test alone. */
 class TlsTest {
@@ -100,6 +104,26 @@ class TlsTest {
                 assertThat(connection.createChannel().isOpen()).isTrue();
             }
         }
+    }
+
+    @Test
+    void plainInputStaysOutOfTheLog() throws Exception {
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        Logger connections = (Logger) LoggerFactory.getLogger("jumpmq.connection");
+        log.start();
+        connections.addAppender(log);
+        byte[] login = "AMQP\0guest\0secret".getBytes(UTF_8);
+        try (JumpMq broker = start(Provider.JAVA.tls());
+                Socket plain = new Socket("localhost", broker.port())) {
+            plain.getOutputStream().write(login);
+            plain.getInputStream().readAllBytes();
+        } finally {
+            connections.detachAppender(log);
+        }
+        assertThat(log.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .anyMatch(line -> line.contains("sent plain data to a TLS port"))
+                .noneMatch(line -> line.contains(ByteBufUtil.hexDump(login)));
     }
 
     @ParameterizedTest
