@@ -273,11 +273,18 @@ final class ClusterCommands {
                             + queue.path("vhost").asText()
                             + "' has no other replica in sync. It will be down until 'jumpmq queues force-leader', which may lose messages.\n");
         }
+        boolean isCurrent = all.path("is_current").asBoolean(true);
         if (all.path("replica_count").asInt() > 0) {
             text.append(String.format(
                     Locale.ROOT,
-                    "%,d other queues lose a replica, but no messages.%n",
-                    all.path("replica_count").asInt()));
+                    "%,d other queues lose a replica%s.%n",
+                    all.path("replica_count").asInt(),
+                    isCurrent ? ", but no messages" : ""));
+        }
+        if (!isCurrent) {
+            text.append(
+                    "The cluster has no leader, so this list may be outdated. If other nodes were restored from backups,"
+                            + " the confirmed messages that only " + node + " has will be lost.\n");
         }
         for (JsonNode ring : all.path("rings")) {
             text.append(String.format(

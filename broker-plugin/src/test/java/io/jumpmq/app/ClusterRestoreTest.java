@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -83,11 +84,13 @@ class ClusterRestoreTest {
 
         Path mark = folder.resolve("copy/n1/consensus/restored");
         assertThat(mark).exists();
-        List<CompletableFuture<JumpMq>> starts = IntStream.rangeClosed(1, NODES)
+        List<CompletableFuture<JumpMq>> starts = IntStream.range(1, NODES)
                 .mapToObj(number ->
                         CompletableFuture.supplyAsync(() -> start("copy", number), task -> new Thread(task).start()))
                 .toList();
         starts.forEach(CompletableFuture::join);
+        reportsThatItWaitsForTheThirdNode();
+        start("copy", NODES);
         await().untilAsserted(() -> assertThat(mark).doesNotExist());
 
         awaitAllReplicasInSync();
@@ -112,6 +115,21 @@ class ClusterRestoreTest {
                     .hasSizeGreaterThanOrEqualTo(CONFIRMED_BEFORE)
                     .isEqualTo(IntStream.range(0, numbers.size() - 1).boxed().toList());
         }
+    }
+
+    private void reportsThatItWaitsForTheThirdNode() {
+        Api api = Api.of(nodes.get(0));
+        await().untilAsserted(() -> assertThat(api.get("cluster").json().findValues("reachable"))
+                .filteredOn(JsonNode::asBoolean)
+                .hasSizeGreaterThanOrEqualTo(2));
+        assertThat(api.get("health/checks/quorum-queues-without-elected-leaders")
+                        .expect(503)
+                        .text())
+                .contains("quorum-1", "quorum-2", "quorum-3");
+        assertThat(CommandLineRun.of("cluster", "forget", "n3", "--uri", uri(nodes.get(0)))
+                        .out())
+                .contains("messages that only n3 has will be lost")
+                .doesNotContain("but no messages");
     }
 
     private JumpMq start(String directories, int number) {

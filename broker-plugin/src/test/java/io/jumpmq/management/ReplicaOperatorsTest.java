@@ -379,8 +379,8 @@ class ReplicaOperatorsTest {
         @Test
         @Order(2)
         void forgetSaysWhichQueuesAreLostAndWhichOnlyLoseAReplica() {
-            assertThat(fail(1, "cluster forget n3"))
-                    .contains("deletes 1 queues", "'one'", "2 other queues lose a replica, but no messages");
+            await().untilAsserted(() -> assertThat(fail(1, "cluster forget n3"))
+                    .contains("deletes 1 queues", "'one'", "2 other queues lose a replica, but no messages"));
             succeed("queues add_member one n2");
             assertThat(fail(1, "cluster forget n3"))
                     .contains("deletes 0 queues", "Queue 'one' in virtual host '/' has no other replica in sync");

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +37,7 @@ public final class Catalog {
     private final Map<String, VirtualHost> vhosts = new ConcurrentHashMap<>();
     private final AtomicLong routingVersion = new AtomicLong();
     private final Map<String, String> globalParameters = new ConcurrentHashMap<>();
-    private final Map<NodeId, Incarnation> nodes = new TreeMap<>(Comparator.comparing(NodeId::value));
+    private final Map<NodeId, Incarnation> nodes = new ConcurrentSkipListMap<>(Comparator.comparing(NodeId::value));
     private final Map<ConnectionId, Set<QueueRecord>> exclusiveQueues = new HashMap<>();
     private final ReplicaIndex replicas = new ReplicaIndex();
     private long nextQueueId = 1;

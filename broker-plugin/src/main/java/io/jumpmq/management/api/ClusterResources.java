@@ -64,6 +64,7 @@ final class ClusterResources {
                 .filter(state -> !state.member().id().equals(home))
                 .toList();
         map.put("voting_note", VotingNote.of(others));
+        map.put("is_current", cluster.members().stream().anyMatch(state -> state.role() == MemberState.Role.LEADER));
         return Answer.of(map);
     }
 

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import java.util.Collection;
 import java.util.Comparator;
@@ -43,6 +44,15 @@ public final class ReplicaHealth {
         return state == null || state.isReachable();
     }
 
+    /** A restarted node serves no replicated queue until the catalog has recorded its start, which takes a quorum. */
+    private boolean serves(ReplicaSet set, NodeId id) {
+        MemberState state = members.get(id);
+        Incarnation running = state == null ? null : state.incarnation();
+        Incarnation recorded = node.broker().catalog().incarnation(id);
+        boolean isStarting = running != null && recorded != null && recorded.number() < running.number();
+        return isOnline(id) && !(isStarting && set.replicas().size() > 1);
+    }
+
     public String name(NodeId id) {
         MemberState state = members.get(id);
         return state == null ? node.name() : state.member().name();
@@ -63,7 +73,8 @@ public final class ReplicaHealth {
 
     /** How many replicas are in sync and reachable. */
     public int available(QueueRecord queue) {
-        return (int) replicas(queue).inSync().stream().filter(this::isOnline).count();
+        ReplicaSet set = replicas(queue);
+        return (int) set.inSync().stream().filter(id -> serves(set, id)).count();
     }
 
     public boolean isUnderReplicated(QueueRecord queue) {
@@ -72,12 +83,12 @@ public final class ReplicaHealth {
 
     /** Whether too few replicas are available to confirm a message. */
     public boolean isBelowMinimum(QueueRecord queue) {
-        return !replicas(queue).hasMinimum(this::isOnline);
+        return available(queue) < replicas(queue).minimum();
     }
 
     public boolean isLeaderless(QueueRecord queue) {
         ReplicaSet set = replicas(queue);
-        return !set.hasLeader() || !isOnline(set.leader().node());
+        return !set.hasLeader() || !serves(set, set.leader().node());
     }
 
     /** Whether a queue of either type serves no clients. */
