@@ -58,7 +58,7 @@ class ExitCodesTest {
     /** The commands below one, as its help lists them. */
     private static Stream<String> below(String command) {
         String help = run(words((command + " --help").strip())).out();
-        return Pattern.compile("^  ([a-z]\\w*)", Pattern.MULTILINE)
+        return Pattern.compile("^  ([a-z][\\w-]*)", Pattern.MULTILINE)
                 .matcher(help.substring(Math.max(0, help.indexOf("Commands:"))))
                 .results()
                 .map(match -> match.group(1));

@@ -263,7 +263,9 @@ public final class SimulatedNode {
 
     /** As a real node does, for a limited time: the store may have failed, or another node may not answer. */
     private void awaitDeferredSettlements() {
-        for (int step = 0; step < 1_000 && broker.counters().deferredSettlements().sum() > 0; step++) {
+        for (int step = 0;
+                step < 1_000 && broker.counters().deferredSettlements().sum() > 0;
+                step++) {
             work();
             settleLoops();
         }
