@@ -114,6 +114,7 @@ api 4 exchanges/%2F/later -X PUT -d '{"type":"x-delayed-message","durable":true,
 api 4 exchanges/%2F/later/publish \
     -d '{"routing_key":"a","properties":{"headers":{"x-delay":3600000}},"payload":"a","payload_encoding":"string"}' >/dev/null
 for number in $routers; do
+    : >"$folder/load$number.log" # The background job may open it only after all_confirming has looked.
     "$jumpmq" perf -h "amqp://guest:guest@127.0.0.1:$((base + 10 * number))" -p -e orders -K -x 1 -c 100 \
         -f persistent -r 20 -y $((number < 6)) -u tasks >"$folder/load$number.log" 2>&1 &
     echo $! >"$folder/load$number.pid"
