@@ -1,6 +1,9 @@
 package io.jumpmq.bench.suite;
 
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -58,6 +61,17 @@ final class Broker implements AutoCloseable {
         }
         for (Node node : nodes) {
             node.awaitReady();
+        }
+        if (layout.tls) {
+            Await.until("the TLS listener, which may open after the plain one", this::listensForTls);
+        }
+    }
+
+    private boolean listensForTls() throws IOException {
+        try (Socket probe = new Socket(InetAddress.getLoopbackAddress(), node(1).ports.amqps())) {
+            return probe.isConnected();
+        } catch (ConnectException e) {
+            return false;
         }
     }
 
