@@ -42,7 +42,7 @@ script() {
             "$here/elastic.sh" rate movement stall
             BACKLOG=2000000 "$here/elastic.sh" reassign
             ;;
-        replica) "$here/catch-up.sh" 10 ${REPLICA_DIRECTORY:+"$REPLICA_DIRECTORY"} ;;
+        replica) "$here/catch-up.sh" 3 ${REPLICA_DIRECTORY:+"$REPLICA_DIRECTORY"} ;;
         routers) for figure in memory cpu spread; do "$here/routers.sh" $figure; done ;;
         delayed) "$here/delayed.sh" 5000000 170 ;;
         ring)

@@ -68,7 +68,8 @@ final class Broker implements AutoCloseable {
     }
 
     private boolean listensForTls() throws IOException {
-        try (Socket probe = new Socket(InetAddress.getLoopbackAddress(), node(1).ports.amqps())) {
+        try (Socket probe =
+                new Socket(InetAddress.getLoopbackAddress(), node(1).ports.amqps())) {
             return probe.isConnected();
         } catch (ConnectException e) {
             return false;
