@@ -30,7 +30,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <!-- -Werror stops at the first class with a warning; -Dwarnings=-g shows them all. -->
     <warnings>-Werror</warnings>
-    <error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.*</error-prone>
+    <error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.*generated-.*</error-prone>
     <main.checks>${error-prone} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.jumpmq</main.checks>
     <test.checks>-proc:none</test.checks>
 

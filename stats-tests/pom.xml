@@ -68,11 +68,11 @@
       </properties>
     </profile>
     <profile>
-      <!-- README.md has the command. -->
+      <!-- src/bench/benchmarks.sh runs it. -->
       <id>bench</id>
       <properties>
-        <!-- What JMH generates is full of warnings. -->
-        <warnings>-g</warnings>
+        <!-- JMH generates code with an annotation processor, so the default -proc:none would leave no benchmark to run. -->
+        <test.checks>${error-prone} -Xep:NullAway:OFF</test.checks>
         <skipTests>true</skipTests>
         <jmh.arguments>.*</jmh.arguments>
       </properties>
@@ -99,6 +99,8 @@
         </dependency>
       </dependencies>
       <build>
+        <!-- In the usual directory, a later "mvn verify" would find the generated code without JMH. -->
+        <directory>${project.basedir}/target/bench</directory>
         <plugins>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
