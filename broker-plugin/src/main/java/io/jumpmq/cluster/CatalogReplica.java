@@ -201,7 +201,7 @@ final class CatalogReplica implements StateMachine {
     }
 
     private boolean recordElection(Elections.Election election) throws IOException {
-        Elections elections = machine.catalog().cluster().elections().with(election);
+        Elections elections = new Elections(List.of(election));
         return record(List.of(new Change.LeaderElected(elections), new Change.LogApplied(election.index())));
     }
 

@@ -228,7 +228,8 @@ public final class ClusterNode {
      * @return completed when the node has caught up with the log; exceptionally if it has to be tried again
      */
     public CompletableFuture<?> recordStart(Broker broker, MessageStore store) {
-        CompletableFuture<?> reported = log.onLoop(new RestartReport(wiring.incarnation, log, store)::send);
+        CompletableFuture<?> reported =
+                log.onLoop(() -> new RestartReport(wiring.incarnation, log, store, restore.isActive()).send());
         return reported.thenCompose(unused -> {
             store.clearLostData();
             return broker.commands().releaseEarlierIncarnations();
@@ -310,7 +311,7 @@ public final class ClusterNode {
             Engine engine = log.engine();
             if (engine != null
                     && engine.isRunning()
-                    && !status.hasOtherHistory(Voter.node(message.getSender()))
+                    && status.mayFollow(Voter.node(message.getSender()))
                     && restore.admits(message, true)) {
                 engine.receive(message);
             }

@@ -11,10 +11,12 @@ import java.util.List;
  * What a node reports of its Raft log, so that a node restored from a backup can learn what it may have forgotten.
  *
  * @param voters as of the log's end
- * @param elections those that the node has applied
+ * @param elections the latest of those that the node has applied
+ * @param hasEarlierElections whether the node has left out earlier ones, which it reports once it knows that the receiver needs them
  * @param isRestored whether the node was restored from a backup and has not caught up yet
  */
-record LogState(int term, End end, List<NodeId> voters, Elections elections, boolean isRestored) {
+record LogState(
+        int term, End end, List<NodeId> voters, Elections elections, boolean hasEarlierElections, boolean isRestored) {
 
     /** The last entry of a log. Raft elects no leader whose end is below that of a node that votes for it. */
     record End(int term, long index) implements Comparable<End> {
@@ -32,7 +34,7 @@ record LogState(int term, End end, List<NodeId> voters, Elections elections, boo
         Wire.writeList(out, voters, (to, voter) -> Wire.writeUuid(to, voter.value()));
         Wire.writeList(
                 out, elections.latest(), (to, one) -> to.writeLong(one.index()).writeLong(one.leader()));
-        out.writeBoolean(isRestored);
+        out.writeBoolean(hasEarlierElections).writeBoolean(isRestored);
     }
 
     static LogState read(ByteBuf in) {
@@ -41,6 +43,7 @@ record LogState(int term, End end, List<NodeId> voters, Elections elections, boo
                 new End(in.readInt(), in.readLong()),
                 Wire.readList(in, from -> NodeId.of(from.readLong(), from.readLong())),
                 new Elections(Wire.readList(in, from -> new Elections.Election(from.readLong(), from.readLong()))),
+                in.readBoolean(),
                 in.readBoolean());
     }
 }

@@ -2,6 +2,7 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Load;
+import io.jumpmq.broker.catalog.Elections;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.Incarnation;
@@ -106,15 +107,32 @@ final class PeerStatus implements AppliedWaits.Members {
 
     /** Null if this node does not take part in Raft. */
     @Nullable LogState ownLog() {
+        return ownLog(Long.MAX_VALUE);
+    }
+
+    private @Nullable LogState ownLog(long electionsSince) {
         Engine engine = log.engine();
-        return engine == null || !engine.isRunning() || !log.alarm().isEmpty()
-                ? null
-                : new LogState(
-                        engine.term(),
-                        engine.logEnd(),
-                        List.copyOf(engine.voters()),
-                        log.catalog().cluster().elections(),
-                        restore.isActive());
+        if (engine == null || !engine.isRunning() || !log.alarm().isEmpty()) {
+            return null;
+        }
+        Elections all = log.catalog().cluster().elections();
+        Elections reported = all.since(electionsSince);
+        return new LogState(
+                engine.term(),
+                engine.logEnd(),
+                List.copyOf(engine.voters()),
+                reported,
+                reported.latest().size() < all.latest().size(),
+                restore.isActive());
+    }
+
+    /** Whether this node may take Raft messages from another: not if their histories differ, or cannot be compared yet. */
+    boolean mayFollow(NodeId node) {
+        Report report = reports.get(node);
+        LogState its = report == null ? null : report.status.log();
+        return its == null
+                || ((!its.hasEarlierElections() || its.elections().reaches(log.appliedIndex()))
+                        && !hasOtherHistory(node));
     }
 
     /** Whether a node has applied other entries than this one. That takes a node that was restored without a mark. */
@@ -147,12 +165,22 @@ final class PeerStatus implements AppliedWaits.Members {
         return restore.isActive() || !restored.isEmpty();
     }
 
+    /** The status for a node that has not reported yet. */
     Peers.Status ownStatus() {
+        return ownStatus(Long.MAX_VALUE);
+    }
+
+    private void report(NodeId to) {
+        Report its = reports.get(to);
+        peers.send(to, its == null ? ownStatus() : ownStatus(its.status.appliedIndex()));
+    }
+
+    private Peers.Status ownStatus(long electionsSince) {
         return new Peers.Status(
                 log.appliedIndex(),
                 ownAlarm(),
                 broker == null ? Load.NONE : broker.clusterLoad().local(),
-                ownLog());
+                ownLog(electionsSince));
     }
 
     void received(Incarnation node, Peers.Status status) {
@@ -172,7 +200,7 @@ final class PeerStatus implements AppliedWaits.Members {
         watchers.removeIf(watcher -> {
             boolean isReached = index >= watcher.index;
             if (isReached) {
-                peers.send(watcher.node, ownStatus());
+                report(watcher.node);
             }
             return isReached;
         });
@@ -181,7 +209,7 @@ final class PeerStatus implements AppliedWaits.Members {
     void tick(Set<NodeId> others) {
         Peers.Status status = ownStatus();
         if (!status.equals(sent) || ++quietTicks == REPEAT_TICKS) {
-            others.forEach(other -> peers.send(other, status));
+            others.forEach(this::report);
             sent = status;
             quietTicks = 0;
         }

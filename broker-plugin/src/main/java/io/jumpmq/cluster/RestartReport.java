@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
  * Tells the catalog what this node has found on its disk. That must precede the record of the node's start, which lets its replicas
  * lead and follow: the directory may have been repaired, or restored from an older copy.
  */
-record RestartReport(Incarnation self, ClusterCatalogLog log, MessageStore store) {
+record RestartReport(Incarnation self, ClusterCatalogLog log, MessageStore store, boolean isRestored) {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     /** Fails if it has to be tried again. On the catalog's loop. */
@@ -28,7 +28,7 @@ record RestartReport(Incarnation self, ClusterCatalogLog log, MessageStore store
                 .toList();
         CompletableFuture<Void> renewed =
                 store.mayHaveLostData() ? log.commit(new Command.RenewReplicas(self.node())) : DONE;
-        return renewed.thenCompose(unused -> log.commit(new Command.ReportRestart(self, replicas)));
+        return renewed.thenCompose(unused -> log.commit(new Command.ReportRestart(self, replicas, isRestored)));
     }
 
     private boolean replicates() {

@@ -150,6 +150,23 @@ class ReplicationRulesTest extends ReplicationScenario {
         assertThat(isInSync(otherFollower)).isTrue();
     }
 
+    /** Otherwise the follower would hold confirmed messages without a trace of the removal, which a restored leader has forgotten. */
+    @Test
+    void aRemovalCountsOnlyOnceAMajorityOfReplicasHasFlushedIt() throws IOException {
+        start(5);
+        ClusteredNode catalogLeader = bystanders().get(0);
+        var unused = catalogLeader.cluster().transferLeadership(catalogLeader.id());
+        cluster.await("the catalog's new leader", () -> cluster.brokers.leader() == catalogLeader);
+        publish(leader, 1);
+        faults.cut(catalogLeader, follower);
+        faults.crash(otherFollower);
+        QueueClient publisher = send(leader);
+        cluster.await("the removal", () -> !isInSync(otherFollower));
+        expectNoAnswer(publisher, 300);
+        faults.healNetwork();
+        awaitConfirms(publisher);
+    }
+
     /** In a move two nodes replicate while the other three, a majority of the catalog, stand still. */
     @Test
     void theLeaderWaitsForAFollowerOnceItHasProposedItsAddition() throws IOException {

@@ -68,6 +68,13 @@ class RestoredNodeTest extends ReplicationScenario {
                 .toString();
     }
 
+    private void restartCatalogLeader() throws IOException {
+        ClusteredNode former = cluster.brokers.leader();
+        faults.crash(former);
+        faults.start(former);
+        awaitStarts(former);
+    }
+
     private void change(ClusteredNode node, String name) {
         cluster.command(node, new Command.CreateVhost(name, "", Set.of()));
     }
@@ -160,6 +167,49 @@ class RestoredNodeTest extends ReplicationScenario {
         assertThat(cluster.flushed(queue, leader)).containsAll(before);
     }
 
+    /** The complete node runs just long enough to report its log, so the catalog continues without it. */
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void aMajorityOfRestoredReplicasWaitsForTheCompleteOne(boolean restartsAgain) throws IOException {
+        start(3);
+        List<ClusteredNode> lost = List.of(leader, follower);
+        List<SimulatedDisks> images = lost.stream().map(this::imageOf).toList();
+        later = publish(leader, 3);
+        faults.crash(otherFollower);
+        lost.forEach(faults::crash);
+        cluster.run(8_000);
+        for (ClusteredNode node : lost) {
+            faults.restore(node, images.get(lost.indexOf(node)));
+            startMarked(node);
+        }
+        faults.start(otherFollower);
+        cluster.await("the reports", () -> cluster.brokers.leader() != null);
+        faults.crash(otherFollower);
+        awaitStarts(leader, follower);
+        if (restartsAgain) {
+            faults.crash(follower);
+            faults.start(follower);
+            awaitStarts(follower);
+        }
+        cluster.run(3_000);
+
+        faults.start(otherFollower);
+        cluster.await("all replicas in sync", () -> cluster.isSettled(queue));
+        assertThat(cluster.flushed(queue, leader)).containsAll(later);
+    }
+
+    @Test
+    void aNodeThatHasMissedManyElectionsRejoins() throws IOException {
+        start(3);
+        faults.crash(otherFollower);
+        for (int i = 0; i < 35; i++) {
+            cluster.await("a leader", () -> cluster.brokers.leader() != null);
+            restartCatalogLeader();
+        }
+        faults.start(otherFollower);
+        awaitStarts(otherFollower);
+    }
+
     @ParameterizedTest
     @CsvSource({"true", "false"})
     void forgettingALostNodeEndsTheWait(boolean asksTheRestoredNode) throws IOException {
@@ -180,11 +230,11 @@ class RestoredNodeTest extends ReplicationScenario {
 
     /**
      * If the stale node led the catalog, both histories have the same terms. After many changes, a snapshot has replaced the entries that
-     * differ.
+     * differ. After many elections, a node's usual report no longer reaches back to them.
      */
     @ParameterizedTest
-    @CsvSource({"false, 0", "false, 150", "true, 0", "true, 150"})
-    void withoutAMarkTheCompleteNodeKeepsItsMessagesForARepair(boolean staleLedTheCatalog, int changes)
+    @CsvSource({"false, 0, 0", "false, 150, 0", "true, 0, 0", "true, 150, 0", "true, 150, 35"})
+    void withoutAMarkTheCompleteNodeKeepsItsMessagesForARepair(boolean staleLedTheCatalog, int changes, int elections)
             throws IOException {
         restoreBesideAStaleNode(staleLedTheCatalog);
         long storeId = queue.set().replicaOn(complete.id()).storeId();
@@ -195,6 +245,9 @@ class RestoredNodeTest extends ReplicationScenario {
         awaitStarts(restored, stale);
         for (int i = 0; i < changes; i++) {
             change(stale, "other-" + i);
+        }
+        for (int i = 0; i < elections; i++) {
+            restartCatalogLeader();
         }
 
         for (int starts = 0; starts < 2; starts++) {

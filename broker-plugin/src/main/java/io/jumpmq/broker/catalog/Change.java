@@ -451,7 +451,7 @@ public sealed interface Change {
         }
     }
 
-    /** The cluster's log has a new leader. */
+    /** The cluster's log has a new leader. In a snapshot, this has all elections that are kept. */
     record LeaderElected(Elections elections) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {

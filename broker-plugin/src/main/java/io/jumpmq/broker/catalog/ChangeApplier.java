@@ -260,7 +260,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
 
     @Override
     public Boolean leaderElected(Change.LeaderElected elected) {
-        catalog.cluster().put(elected.elections());
+        catalog.cluster().add(elected.elections());
         return false;
     }
 

@@ -237,8 +237,8 @@ public final class ClusterRecord {
         availability = changed;
     }
 
-    void put(Elections changed) {
-        elections = changed;
+    void add(Elections later) {
+        elections = elections.with(later);
     }
 
     void remove(NodeId node) {

@@ -462,8 +462,12 @@ public sealed interface Command {
         }
     }
 
-    /** A node is about to record its start, and its replicas have got this far. One that is not listed has recorded no progress. */
-    record ReportRestart(Incarnation node, List<Stored> replicas) implements OfReplicas {
+    /**
+     * A node is about to record its start, and its replicas have got this far. One that is not listed has recorded no progress.
+     *
+     * @param isRestored whether its directory is marked as a backup
+     */
+    record ReportRestart(Incarnation node, List<Stored> replicas, boolean isRestored) implements OfReplicas {
         /** One replica in the node's store. */
         public record Stored(long storeId, Progress progress) {}
 

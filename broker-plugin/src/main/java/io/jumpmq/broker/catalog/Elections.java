@@ -1,6 +1,8 @@
 package io.jumpmq.broker.catalog;
 
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -12,7 +14,10 @@ import java.util.List;
 public record Elections(List<Election> latest) {
     public static final Elections NONE = new Elections(List.of());
 
-    static final int KEPT = 32;
+    static final int KEPT = 10_000;
+
+    /** The least that {@link #since} leaves. A shorter list therefore lacks no earlier election. */
+    static final int EXCERPT = 32;
 
     /**
      * A leader's first entry.
@@ -25,26 +30,52 @@ public record Elections(List<Election> latest) {
         latest = List.copyOf(latest);
     }
 
-    /** These and a later one. */
-    public Elections with(Election election) {
-        List<Election> all = new ArrayList<>(latest);
-        all.add(election);
+    /** These, continued by later ones. Where they overlap, the later ones count. */
+    public Elections with(Elections later) {
+        if (later.latest.isEmpty()) {
+            return this;
+        }
+        List<Election> all = new ArrayList<>(between(0, later.latest.get(0).index - 1));
+        all.addAll(later.latest);
         return new Elections(all.subList(Math.max(0, all.size() - KEPT), all.size()));
     }
 
-    /** Whether two nodes that have both applied the log up to this index have applied different entries. */
+    /** The newest elections, and all that a node needs for a comparison if it has applied the log up to this index. */
+    public Elections since(long index) {
+        int first = Math.min(countUpTo(index) - 1, latest.size() - EXCERPT);
+        return first <= 0 ? this : new Elections(latest.subList(first, latest.size()));
+    }
+
+    /** Whether these go back far enough for a comparison at this index. */
+    public boolean reaches(long index) {
+        return completeFrom() <= index;
+    }
+
+    /**
+     * Whether two nodes that have both applied the log up to this index have applied different entries. They may have, too, if the
+     * elections of that time are no longer kept.
+     */
     public boolean conflictsWith(Elections other, long index) {
         long from = Math.max(completeFrom(), other.completeFrom());
-        return !between(from, index).equals(other.between(from, index));
+        return hasDropped(index)
+                || other.hasDropped(index)
+                || !between(from, index).equals(other.between(from, index));
+    }
+
+    private boolean hasDropped(long index) {
+        return latest.size() == KEPT && index > 0 && !reaches(index);
     }
 
     private long completeFrom() {
-        return latest.size() < KEPT ? 0 : latest.get(0).index;
+        return latest.size() < EXCERPT ? 0 : latest.get(0).index;
     }
 
     private List<Election> between(long first, long last) {
-        return latest.stream()
-                .filter(election -> election.index >= first && election.index <= last)
-                .toList();
+        return first > last ? List.of() : latest.subList(countUpTo(first - 1), countUpTo(last));
+    }
+
+    private int countUpTo(long index) {
+        int found = Collections.binarySearch(latest, new Election(index, 0), Comparator.comparingLong(Election::index));
+        return found < 0 ? -found - 1 : found + 1;
     }
 }

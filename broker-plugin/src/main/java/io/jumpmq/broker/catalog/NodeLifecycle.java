@@ -60,7 +60,7 @@ final class NodeLifecycle {
         Map<Long, Progress> progress = new HashMap<>();
         report.replicas().forEach(replica -> progress.put(replica.storeId(), replica.progress()));
         return new ReplicaPlan(catalog)
-                .editAll(draft -> draft.restarting(report.node().node(), progress))
+                .editAll(draft -> draft.restarting(report.node().node(), progress, report.isRestored()))
                 .changes();
     }
 

@@ -161,11 +161,14 @@ final class ReplicaDraft {
     }
 
     /** Rule 10: a restart looks the same whether or not the disk was set back, so it counts as a possible loss of data. */
-    void restarting(NodeId node, Map<Long, Progress> progress) {
+    void restarting(NodeId node, Map<Long, Progress> progress, boolean isRestored) {
         Replica replica = before.replicaOn(node);
         if (isQuorum && replica != null && (inSync.contains(node) || before.isCandidate(node)) && !isOnlyCopy()) {
+            boolean wasRestored =
+                    candidates.stream().anyMatch(earlier -> earlier.node().equals(node) && earlier.isRestored());
             mayHaveLostData(node);
-            candidates.add(new Candidate(node, progress.getOrDefault(replica.storeId(), Progress.NONE)));
+            candidates.add(new Candidate(
+                    node, progress.getOrDefault(replica.storeId(), Progress.NONE), isRestored || wasRestored));
         }
     }
 
@@ -176,7 +179,7 @@ final class ReplicaDraft {
 
     /**
      * Rule 10: when no replica in sync is up, the candidate that has got furthest leads. It has every safe record if any of those
-     * compared has kept its data, so a majority is compared, or all that are left.
+     * compared has kept its data, so a majority is compared that is not all from backups, or all that are left.
      */
     private void chooseCandidate() {
         if (candidates.isEmpty() || inSync.stream().anyMatch(availability::isUp)) {
@@ -185,7 +188,8 @@ final class ReplicaDraft {
         List<Candidate> up = candidates.stream()
                 .filter(candidate -> availability.isUp(candidate.node()))
                 .toList();
-        if (up.size() >= Math.max(2, minimum) || (inSync.isEmpty() && up.size() == candidates.size())) {
+        boolean isEnough = up.size() >= Math.max(2, minimum) && !up.stream().allMatch(Candidate::isRestored);
+        if (isEnough || (inSync.isEmpty() && up.size() == candidates.size())) {
             NodeId furthest = Collections.min(
                             up,
                             Comparator.comparing(Candidate::progress)

@@ -48,8 +48,12 @@ public record ReplicaSet(
 
     private static final long POSITIONS_PER_EPOCH = 1L << 36;
 
-    /** A replica, and the progress that its node found on disk at its start. */
-    public record Candidate(NodeId node, Progress progress) {}
+    /**
+     * A replica, and the progress that its node found on disk at its start.
+     *
+     * @param isRestored whether it comes from a backup, and so is known to lack later records
+     */
+    public record Candidate(NodeId node, Progress progress, boolean isRestored) {}
 
     public ReplicaSet {
         replicas = List.copyOf(replicas);

@@ -48,6 +48,14 @@ final class FollowerLane implements LaneHandler {
                     && set.replicas().contains(replica);
         }
 
+        /** Rule 4: the leader counts on a removal only when the followers have flushed it too. */
+        void report(ReplicaSet flushed) {
+            if (sessions.containsKey(id)) {
+                Protocol.begin(out, Protocol.Response.ADOPTED, id).writeLong(flushed.version());
+                out.end();
+            }
+        }
+
         /** The leader hears of the end before any later flush, which would not cover the records that are ignored now. */
         void end() {
             if (sessions.remove(id) != null) {

@@ -36,6 +36,9 @@ final class FollowerSession {
     /** The last mark that it has flushed since it began to follow; 0: none (rule 7). */
     private long flushed;
 
+    /** The newest version of the replica set that it has flushed. */
+    private long adoptedVersion;
+
     /** The first mark that it was sent since it began to follow, and the last that there is. */
     private long firstMark;
 
@@ -157,6 +160,15 @@ final class FollowerSession {
     /** The lane has opened, closed or fallen silent, or the follower's disk has filled or emptied. */
     void laneChanged() {
         leadership.review();
+    }
+
+    void adopted(long version) {
+        adoptedVersion = version;
+        leadership.review();
+    }
+
+    boolean hasAdopted(long version) {
+        return adoptedVersion >= version;
     }
 
     void accepted(Inventory inventory) {

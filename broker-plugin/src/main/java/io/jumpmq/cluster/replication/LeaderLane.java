@@ -281,6 +281,12 @@ final class LeaderLane implements LaneHandler {
                         follower.accepted(inventory);
                     }
                 }
+                case ADOPTED -> {
+                    long version = in.readLong();
+                    if (follower != null) {
+                        follower.adopted(version);
+                    }
+                }
                 case ENDED -> {
                     if (follower != null) {
                         follower.begin();

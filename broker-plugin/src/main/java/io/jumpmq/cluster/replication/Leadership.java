@@ -30,6 +30,9 @@ final class Leadership {
     @SuppressWarnings("VolatileArrayField") // It is replaced, never changed.
     private volatile FollowerSession[] sessions = NO_SESSIONS;
 
+    /** The last version of the set that may have removed a replica from those in sync, or from the candidates. */
+    private long removalVersion;
+
     private volatile @Nullable HomeCongestion congestion;
     private boolean isReviewDue;
     private boolean hasEnded;
@@ -51,6 +54,9 @@ final class Leadership {
         ReplicaSet before = set;
         set = next;
         boolean isNewEpoch = before == null || before.epoch() != next.epoch();
+        if (isNewEpoch || removesAny(Objects.requireNonNull(before), next)) {
+            removalVersion = next.version();
+        }
         log.replicate(next.replicas().size() > 1 || replica.queue().settings().quorum());
         serving.adopt(next, isNewEpoch);
 
@@ -76,6 +82,10 @@ final class Leadership {
         obsolete.forEach(FollowerSession::close);
         added.forEach(FollowerSession::open);
         review();
+    }
+
+    private static boolean removesAny(ReplicaSet before, ReplicaSet next) {
+        return !next.inSync().containsAll(before.inSync()) || !next.candidates().containsAll(before.candidates());
     }
 
     /** Another node leads, or the replica is dropped. What waits for safety is never released. */
@@ -185,12 +195,22 @@ final class Leadership {
         return Objects.requireNonNull(set).epoch();
     }
 
-    /** Rule 1: with fewer replicas in sync than the minimum, nothing is safe. Rule 10: nor while there are candidates. */
+    /**
+     * Rule 1: with fewer replicas in sync than the minimum, nothing is safe. Rule 4: a replica counts only when it has flushed the last
+     * removal. Rule 10: nothing is safe while there are candidates.
+     */
     boolean mayConfirm() {
-        return set != null
-                && !hasEnded
-                && set.inSync().size() >= set.minimum()
-                && set.candidates().isEmpty();
+        ReplicaSet current = set;
+        if (current == null || hasEnded || !current.candidates().isEmpty()) {
+            return false;
+        }
+        int informed = current.hasLeader() ? 1 : 0;
+        for (FollowerSession follower : sessions) {
+            if (follower.hasAdopted(removalVersion) && current.inSync().contains(follower.node())) {
+                informed++;
+            }
+        }
+        return informed >= current.minimum();
     }
 
     /** Whether confirms wait until another follower has caught up. */

@@ -88,6 +88,9 @@ final class LocalReplica implements LogListener {
         shared.add(this);
         learn(flushed);
         if (!mayLead(flushed)) {
+            if (following != null) {
+                following.report(flushed);
+            }
             List.copyOf(shared.incoming).forEach(lane -> lane.offer(this));
             return;
         }
@@ -120,6 +123,7 @@ final class LocalReplica implements LogListener {
         }
         stopFollowing();
         following = session;
+        session.report(set);
         return true;
     }
 

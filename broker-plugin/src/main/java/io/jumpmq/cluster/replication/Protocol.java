@@ -60,7 +60,9 @@ final class Protocol {
         FULL,
         /** A position, and its message if the follower can read one. */
         FETCHED,
-        PONG
+        PONG,
+        /** The version of the queue's replica set that the follower has flushed. */
+        ADOPTED
     }
 
     private static final List<Request> REQUESTS = List.of(Request.values());

@@ -16,7 +16,7 @@ class ProtocolTest {
                 .startsWith(
                         "BEGIN", "END", "PUT", "REPLACE", "DELETE", "DELETE_RANGE", "STATE", "FETCH", "MARK", "PING");
         assertThat(Stream.of(Protocol.Response.values()).map(Enum::name))
-                .startsWith("HELLO", "INVENTORY", "ENDED", "HAVE", "FULL", "FETCHED", "PONG");
+                .startsWith("HELLO", "INVENTORY", "ENDED", "HAVE", "FULL", "FETCHED", "PONG", "ADOPTED");
     }
 
     @Test
