@@ -5,7 +5,7 @@ package io.jumpmq.ring.hash;
  * href="https://arxiv.org/abs/1406.2294">arXiv:1406.2294</a>), figure 1.
  *
  * <p>The paper computes the next jump ⌊(b + 1) · 2³¹ / (r + 1)⌋ in floating point, which near 2³¹ buckets is off by one
- * for one key in ten million. Here it is an integer division: exact at any size, and on current processors faster.
+ * for one key in ten million. Here it is exact at any size.
  */
 final class JumpHash {
     private static final long MULTIPLIER = 2862933555777941757L;
@@ -21,8 +21,19 @@ final class JumpHash {
         while (next < buckets) {
             bucket = next;
             state = state * MULTIPLIER + 1;
-            next = ((bucket + 1) << 31) / ((state >>> 33) + 1);
+            next = jump(bucket + 1, (state >>> 33) + 1);
         }
         return (int) bucket;
+    }
+
+    /**
+     * ⌊from · 2³¹ / divisor⌋. A 64-bit integer division is slow on many processors, so it serves only if the remainder shows that the
+     * floating-point result is wrong.
+     */
+    static long jump(long from, long divisor) {
+        long dividend = from << 31;
+        long estimate = (long) (from * (0x1p31 / divisor));
+        long remainder = dividend - estimate * divisor;
+        return remainder >= 0 && remainder < divisor ? estimate : dividend / divisor;
     }
 }

@@ -130,6 +130,22 @@ class HashAlgorithmTest {
         }
     }
 
+    /** Random keys almost never meet a quotient that floating point rounds across an integer. */
+    @Test
+    void aJumpIsExactAtAndBesideWholeQuotients() {
+        for (long divisor = 1; divisor <= 1_000; divisor++) {
+            assertThat(JumpHash.jump(divisor, divisor))
+                    .as("divisor %d", divisor)
+                    .isEqualTo(1L << 31);
+            long large = (1L << 31) - divisor;
+            for (long from : new long[] {large - 1, large, large + 1}) {
+                assertThat(JumpHash.jump(from, large))
+                        .as("%d by %d", from, large)
+                        .isEqualTo((from << 31) / large);
+            }
+        }
+    }
+
     private static int exactJump(long key, int buckets) {
         BigInteger state = new BigInteger(Long.toUnsignedString(key));
         BigInteger bucket = BigInteger.ZERO;
