@@ -420,6 +420,8 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+              <!-- Otherwise each "+" of strings generates classes when it first runs, such as in a failover. -->
+              <arg>-XDstringConcat=inline</arg>
               <arg>-Xlint:all,-processing,-missing-explicit-ctor,-requires-automatic,-classfile</arg>
               <arg>${warnings}</arg>
             </compilerArgs>
