@@ -120,7 +120,7 @@ final class ChannelMachine {
             throw content.unexpectedMethod();
         }
         if (in.getInt(index) == Method.BasicPublish.ID) {
-            publishing.onPublish(in.slice(index + Integer.BYTES, length - Integer.BYTES));
+            publishing.onPublish(in, index + Integer.BYTES, length - Integer.BYTES);
             content.begin();
             return;
         }

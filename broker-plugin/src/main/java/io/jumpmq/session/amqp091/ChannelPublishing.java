@@ -27,7 +27,6 @@ import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.math.BigInteger;
-import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -37,11 +36,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What a channel publishes, from basic.publish on. Belongs to its connection's loop. */
 final class ChannelPublishing {
-    private static final byte[] NO_NAME = {};
-    private static final int RESERVED_SHORT = 2;
-    private static final int MANDATORY = 1;
-    private static final int IMMEDIATE = 2;
-
     /** Ten years, in milliseconds. */
     private static final BigInteger MAX_EXPIRATION = BigInteger.valueOf(315_360_000_000L);
 
@@ -55,10 +49,8 @@ final class ChannelPublishing {
     private final Publication.Settlement mandatoryConfirmed = this::onMandatoryConfirmed;
     private final Publication.Settlement mandatorySettled = this::onMandatorySettled;
 
-    // The publish that waits for its content.
-    private byte[] exchangeName = NO_NAME;
-    private byte[] routingKey = NO_NAME;
-    private int flags;
+    /** Of the publish that waits for its content. */
+    private final PublishArguments arguments = new PublishArguments();
 
     /** Where the last one went, good for the same name while nothing has changed. */
     private @Nullable Target target;
@@ -90,37 +82,20 @@ final class ChannelPublishing {
     }
 
     /** The arguments of basic.publish; {@link #publish} follows when the content is there. */
-    void onPublish(ByteBuf in) {
+    void onPublish(ByteBuf in, int index, int length) {
         connection.flow().beginPublish();
-        int start = in.readerIndex();
-        try {
-            in.skipBytes(RESERVED_SHORT);
-            exchangeName = takeShort(in, exchangeName);
-            routingKey = takeShort(in, routingKey);
-            flags = in.readUnsignedByte();
-            if (in.isReadable()) {
-                throw Method.cannotDecode(in.readerIndex(start));
-            }
-        } catch (IndexOutOfBoundsException e) {
-            throw Method.cannotDecode(in.readerIndex(start));
-        }
-    }
-
-    /** A short string; the array that was there last if it is the same again. */
-    private static byte[] takeShort(ByteBuf in, byte[] last) {
-        byte[] bytes = new byte[in.readUnsignedByte()];
-        in.readBytes(bytes); // Cheaper than to compare it where it is, byte by byte.
-        return Arrays.equals(bytes, last) ? last : bytes;
+        arguments.read(in, index, length);
     }
 
     /** A whole content has come. */
     void publish(ContentAssembly content) {
         Target to = target();
-        Message message = new Message(to.exchange.name(), routingKey, admitted(content.header()), content.takeBody());
+        Message message =
+                new Message(to.exchange.name(), arguments.routingKey(), admitted(content.header()), content.takeBody());
         if (to.topics != null) {
             to.topics.requireTopics(to.exchange, message);
         }
-        if ((flags & IMMEDIATE) != 0) {
+        if (arguments.isImmediate()) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "immediate=true");
         }
         publish(to, message, publisher.route(to.exchange, message));
@@ -142,7 +117,7 @@ final class ChannelPublishing {
             flow.park(message, queues, () -> retry.receive(message));
             return;
         }
-        boolean mandatory = (flags & MANDATORY) != 0;
+        boolean mandatory = arguments.isMandatory();
         ChannelMode mode = channel.mode();
         counters.published(mode instanceof ConfirmMode, message.body().length);
         flow.publishing(message, queues);
@@ -274,6 +249,7 @@ final class ChannelPublishing {
 
     private Target target() {
         Target known = target;
+        byte[] exchangeName = arguments.exchange();
         long version = connection.routingVersion();
         if (known != null && known.name == exchangeName && known.version == version) {
             return known;

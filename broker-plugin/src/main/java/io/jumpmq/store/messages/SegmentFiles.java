@@ -145,10 +145,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     private Disk.File create(long number, long size) throws IOException {
         String name = Segment.name(number);
-        if (disk.usableBytes() < size) {
-            deleteDiscarded();
-        }
         long usable = disk.usableBytes();
+        if (usable < size) {
+            deleteDiscarded();
+            usable = disk.usableBytes();
+        }
         if (usable < size) { // Not found out by filling what others need, too.
             throw new NotWrittenException("messages/" + name, size, usable);
         }
