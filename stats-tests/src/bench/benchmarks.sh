@@ -16,7 +16,7 @@
 #   BASELINE           another launcher for single and tls; the comparison is printed, not published
 #   ROUNDS             default 5
 #   DURATION           the measured seconds of a load (default 4); smaller values also shorten warm-ups and counts
-#   BACKLOG            the messages in the backlog of single (default 300000)
+#   BACKLOG            the messages in the backlog of single (default 1000000)
 #   OUTPUT             the directory for the page and results/ (default: stats-tests); choose another for a trial
 #   PERF_TEST_LIB      a directory with the jars of PerfTest (default: Maven fetches them)
 #   REPLICA_DIRECTORY  an empty directory on another disk, for replica
@@ -32,7 +32,7 @@ usage() {
 }
 
 jmh() {
-    (cd "$root" && mvn -B -q -Pbench -pl stats-tests -am test -DskipTests -Djmh.arguments="$1")
+    (cd "$root" && mvn -B -q -Pbench -pl stats-tests -am test -DskipTests -Djmh.arguments="$1 -f 1 -wi 2")
 }
 
 # script PART: runs a part that has its own script, with the arguments of its published figures.
@@ -42,7 +42,7 @@ script() {
             "$here/elastic.sh" rate movement stall
             BACKLOG=2000000 "$here/elastic.sh" reassign
             ;;
-        replica) "$here/catch-up.sh" 3 ${REPLICA_DIRECTORY:+"$REPLICA_DIRECTORY"} ;;
+        replica) "$here/catch-up.sh" 10 ${REPLICA_DIRECTORY:+"$REPLICA_DIRECTORY"} ;;
         routers) for figure in memory cpu spread; do "$here/routers.sh" $figure; done ;;
         delayed) "$here/delayed.sh" 5000000 170 ;;
         ring)
@@ -73,7 +73,7 @@ suite() {
     ulimit -n "$(ulimit -Hn)"
     # With a trap, the shell waits until an interrupted suite has written the page.
     trap : INT TERM
-    ROUNDS=${ROUNDS:-5} DURATION=${DURATION:-4} BACKLOG=${BACKLOG:-300000} \
+    ROUNDS=${ROUNDS:-5} DURATION=${DURATION:-4} BACKLOG=${BACKLOG:-1000000} \
         java -Xms512m -Xmx2g -XX:+UseParallelGC -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 \
         -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
         -cp "$SCRATCH/classes:$libraries/*" io.jumpmq.bench.suite.Benchmarks "$@"
