@@ -31,8 +31,10 @@ usage() {
     exit 2
 }
 
+# Prints only the table of results.
 jmh() {
-    (cd "$root" && mvn -B -q -Pbench -pl stats-tests -am test -DskipTests -Djmh.arguments="$1 -f 1 -wi 2")
+    (cd "$root" && mvn -B -q -Pbench -pl stats-tests -am test -DskipTests -Djmh.arguments="$1 -f 1 -wi 2") |
+        grep -E '^[A-Za-z]*Benchmark|ERROR' | grep -vE ':gc\.(count|time|alloc\.rate )'
 }
 
 # script PART: runs a part that has its own script, with the arguments of its published figures.
