@@ -155,14 +155,17 @@ final class StoreCommands {
                 return JumpMqCommand.OK;
             }
             tell(report.findings());
-            if (!yes && !(console.interactive() && console.confirms("Discard the data listed above?"))) {
-                console.print("Nothing was changed. Run again with --yes to discard the data listed above.\n");
+            boolean discards =
+                    report.findings().stream().anyMatch(finding -> finding.effect() != StoreInspection.Effect.HARMLESS);
+            String action = discards ? "discard the data listed above" : "repair the directory";
+            if (!yes && !(console.interactive() && console.confirms("Do you want to " + action + "?"))) {
+                console.print("Nothing was changed. Run again with --yes to " + action + ".\n");
                 return JumpMqCommand.NO;
             }
             List<Finding> told = store.repair();
             told.subList(report.findings().size(), told.size()).forEach(more -> console.print(more.what() + "\n"));
-            console.print("Repair complete: the unreadable data was discarded. The original files are kept with the"
-                    + " suffix .damaged.\n");
+            console.print("Repair complete" + (discards ? ": the unreadable data was discarded" : "")
+                    + ". The original files are kept with the suffix .damaged.\n");
             return JumpMqCommand.OK;
         });
     }

@@ -245,7 +245,7 @@ final class PeerStatus implements AppliedWaits.Members {
             return MemberState.Role.LEADER;
         }
         boolean isVoter = leader == null
-                ? engine.isVoter(member)
+                ? engine.voters().contains(member)
                 : engine.committedVoters().contains(member);
         return isVoter ? MemberState.Role.FOLLOWER : MemberState.Role.LEARNER;
     }

@@ -4,6 +4,7 @@ import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.SimulatedDisks;
@@ -254,11 +255,12 @@ class RestoredNodeTest extends ReplicationScenario {
             faults.start(complete);
             cluster.run(5_000);
             assertThat(alarms(stale)).containsOnlyOnce("its log differs from the leader's");
+            assertThat(complete.cluster().members()).noneMatch(member -> member.role() == MemberState.Role.LEARNER);
             change(stale, "meanwhile-" + starts);
             faults.crash(complete);
         }
 
-        assertThat(complete.disks().repair()).isTrue();
+        assertThat(complete.disks().repairReport()).last().asString().contains("save the messages of all its queues");
         Simulation alone = Simulation.inOrder(0);
         SimulatedNode standalone =
                 new SimulatedNode(alone, complete.disks().open(alone), SimulatedStore.shape(1 << 20));

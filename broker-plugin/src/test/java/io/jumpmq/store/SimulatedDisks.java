@@ -95,9 +95,16 @@ public final class SimulatedDisks {
 
     /** Runs {@code store repair}; true if it found damage. */
     public boolean repair() throws IOException {
+        return !repairReport().isEmpty();
+    }
+
+    /** As {@link #repair}, and returns what the command reports. */
+    public List<String> repairReport() throws IOException {
         try (StoreInspection inspection =
                 StoreInspection.open(() -> {}, new StoreDisks(catalog, messages, consensus))) {
-            return !inspection.repair().isEmpty();
+            return inspection.repair().stream()
+                    .map(StoreInspection.Finding::what)
+                    .toList();
         }
     }
 

@@ -204,11 +204,13 @@ final class StoreRepair {
                 disks.consensus().delete(name);
             }
         }
+        boolean hasDiverged = found.catalog().plain().stream().anyMatch(Change.Diverged.class::isInstance);
+        String onlyHere = hasDiverged ? "all its queues, which the cluster may lack" : "its classic queues";
         told.add(new Finding(
                 "catalog/" + IncarnationFile.NAME,
                 0,
                 "this is now a new standalone node; remove the old node" + (before == null ? "" : " " + before)
-                        + " with 'jumpmq cluster forget'. To rejoin, save the messages of its classic queues, then run"
+                        + " with 'jumpmq cluster forget'. To rejoin, save the messages of " + onlyHere + ", then run"
                         + " 'jumpmq cluster join HOST:PORT --discard'; quorum queues get new replicas by themselves",
                 Effect.HARMLESS));
         return told;
