@@ -31,10 +31,10 @@ usage() {
     exit 2
 }
 
-# Prints only the table of results.
+# Prints only the table of results, without Maven's colour codes.
 jmh() {
-    (cd "$root" && mvn -B -q -Pbench -pl stats-tests -am test -DskipTests -Djmh.arguments="$1 -f 1 -wi 2") |
-        grep -E '^[A-Za-z]*Benchmark|ERROR' | grep -vE ':gc\.(count|time|alloc\.rate )'
+    (cd "$root" && mvn -B -q -Pbench -pl stats-tests -am test -DskipTests -Djmh.arguments="$1") |
+        sed 's/\x1b\[0m//g' | grep -E '^[A-Za-z]*Benchmark|ERROR' | grep -vE ':gc\.(count|time|alloc\.rate )'
 }
 
 # script PART: runs a part that has its own script, with the arguments of its published figures.
@@ -48,8 +48,8 @@ script() {
         routers) for figure in memory cpu spread; do "$here/routers.sh" $figure; done ;;
         delayed) "$here/delayed.sh" 5000000 170 ;;
         ring)
-            jmh "RouteBenchmark.(route|bucket) -prof gc"
-            jmh "RouteBenchmark.guavaBucket -p algorithm=jump"
+            jmh "RouteBenchmark.(route|bucket) -f 1 -wi 2 -prof gc"
+            jmh "RouteBenchmark.guavaBucket -f 1 -wi 2 -p algorithm=jump"
             jmh "BindBenchmark -prof gc"
             ;;
     esac
