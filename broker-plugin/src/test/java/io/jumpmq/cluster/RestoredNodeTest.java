@@ -200,7 +200,7 @@ class RestoredNodeTest extends ReplicationScenario {
     }
 
     @Test
-    void aNodeThatHasMissedManyElectionsRejoins() throws IOException {
+    void afterManyElectionsAnAbsentNodeAndANewOneJoin() throws IOException {
         start(3);
         faults.crash(otherFollower);
         for (int i = 0; i < 35; i++) {
@@ -208,7 +208,7 @@ class RestoredNodeTest extends ReplicationScenario {
             restartCatalogLeader();
         }
         faults.start(otherFollower);
-        awaitStarts(otherFollower);
+        awaitStarts(otherFollower, cluster.add(node -> {}));
     }
 
     @ParameterizedTest
