@@ -25,6 +25,9 @@ public final class Coalescing {
     /** When it did not pay, it is tried again after 1, 2, 4 … windows, but at least once in so many. */
     private static final int MAX_WINDOWS_BETWEEN_TRIALS = 256;
 
+    /** A find that replaces this many is a full batch, however small they are: the cost of a round does not depend on its size. */
+    private static final int FULL_FINDS = 16;
+
     private final long pauseNanos;
     private final long maxPauseNanos;
     private final long fullBatch;
@@ -129,7 +132,7 @@ public final class Coalescing {
             pausedWindows++;
             boolean pays = plainFinds >= GAIN * finds && perNano >= MIN_RATE * plainPerNano;
             boolean goesOn = pays || currentPause > pauseNanos;
-            adjustPause(pays, perFind);
+            adjustPause(pays, Math.max(perFind / fullBatch, plainFinds / finds / FULL_FINDS));
             patience = goesOn ? 1 : Math.min(2 * patience, MAX_WINDOWS_BETWEEN_TRIALS);
             if (!goesOn || pausedWindows == WINDOWS_UNTIL_DOUBTED) {
                 pausing = false;
@@ -147,14 +150,18 @@ public final class Coalescing {
         }
     }
 
-    /** A light stream keeps the shortest pause, and so its latency: even the longest would not bring half a batch. */
-    private void adjustPause(boolean pays, double perFind) {
+    /**
+     * A light stream keeps the shortest pause, and so its latency: even the longest would not bring half a batch.
+     *
+     * @param fill the part of a full batch that a find brings with the current pause
+     */
+    private void adjustPause(boolean pays, double fill) {
         if (!pays) {
             ceiling = Math.max(pauseNanos, currentPause / 2);
             currentPause = ceiling;
-        } else if (2 * perFind * maxPauseNanos < (double) fullBatch * currentPause) {
+        } else if (2 * fill * maxPauseNanos < currentPause) {
             currentPause = Math.max(pauseNanos, currentPause / 2);
-        } else if (perFind < fullBatch) {
+        } else if (fill < 1) {
             currentPause = Math.min(ceiling, 2 * currentPause);
         }
     }

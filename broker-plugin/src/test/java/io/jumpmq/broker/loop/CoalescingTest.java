@@ -43,33 +43,38 @@ class CoalescingTest {
         }
     }
 
-    /** The share of rounds with this pause, for a client that sends a message every 20 µs until its window is full. */
-    private double shareOf(long wanted, int messageBytes, int window) {
+    /** The share of rounds with this pause, for a client that sends a message in each interval until its window is full. */
+    private double shareOf(long wanted, int messageBytes, long interval, int window) {
         int rounds = 100_000;
         int matching = 0;
         for (int i = 0; i < rounds; i++) {
             long pause = coalescing.nextPause(now);
             matching += pause == wanted ? 1 : 0;
-            long round = pause + 20 * MICRO;
+            long round = pause + interval;
             now += round;
-            coalescing.found(socket, messageBytes * Math.min(window, round / (20 * MICRO)));
+            coalescing.found(socket, Math.min((long) messageBytes * window, messageBytes * round / interval));
         }
         return (double) matching / rounds;
     }
 
     @Test
     void thePauseGrowsUnderHeavyLoad() {
-        assertThat(shareOf(4 * PAUSE, 1_000, 500)).isGreaterThan(0.9);
+        assertThat(shareOf(4 * PAUSE, 4_000, 120 * MICRO, 500)).isGreaterThan(0.9);
+    }
+
+    @Test
+    void thePauseGrowsForManySmallMessages() {
+        assertThat(shareOf(4 * PAUSE, MESSAGE_BYTES, 20 * MICRO, 500)).isGreaterThan(0.9);
     }
 
     @Test
     void aLightStreamKeepsTheShortestPause() {
-        assertThat(shareOf(PAUSE, MESSAGE_BYTES, 500)).isGreaterThan(0.9);
+        assertThat(shareOf(PAUSE, MESSAGE_BYTES, 120 * MICRO, 500)).isGreaterThan(0.9);
     }
 
     @Test
     void thePauseStopsGrowingBeforeItSlowsAClientWithASmallWindow() {
-        assertThat(shareOf(2 * PAUSE, 1_000, 12)).isGreaterThan(0.9);
+        assertThat(shareOf(2 * PAUSE, 1_000, 20 * MICRO, 12)).isGreaterThan(0.9);
     }
 
     @Test
