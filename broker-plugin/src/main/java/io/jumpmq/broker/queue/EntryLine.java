@@ -10,9 +10,12 @@ import org.jspecify.annotations.Nullable;
  * given back.
  */
 final class EntryLine {
-    private static final int CHUNK = 128;
+    /** The places of the first chunk. Each further one has twice as many, because most lines stay short. */
+    private static final int MIN_CHUNK = 8;
 
-    private Chunk first = new Chunk();
+    private static final int MAX_CHUNK = 128;
+
+    private Chunk first = new Chunk(MIN_CHUNK);
     private Chunk last = first;
 
     /** Where the first entry is in the first chunk. */
@@ -26,8 +29,8 @@ final class EntryLine {
     }
 
     void append(QueueEntry entry) {
-        if (tail == CHUNK) {
-            Chunk added = new Chunk();
+        if (tail == last.entries.length) {
+            Chunk added = new Chunk(Math.min(MAX_CHUNK, 2 * tail));
             last.next = added;
             last = added;
             tail = 0;
@@ -49,7 +52,7 @@ final class EntryLine {
         if (isEmpty()) {
             head = 0; // The chunk serves on: a short line stays in its first places.
             tail = 0;
-        } else if (head == CHUNK) {
+        } else if (head == first.entries.length) {
             dropFirst();
         }
         return entry;
@@ -58,7 +61,7 @@ final class EntryLine {
     void forEach(Consumer<QueueEntry> visitor) {
         int from = head;
         for (Chunk chunk = first; chunk != null; chunk = chunk.next) {
-            int to = chunk == last ? tail : CHUNK;
+            int to = chunk == last ? tail : chunk.entries.length;
             for (int i = from; i < to; i++) {
                 visitor.accept(Objects.requireNonNull(chunk.entries[i]));
             }
@@ -74,8 +77,12 @@ final class EntryLine {
     }
 
     private static final class Chunk {
-        final @Nullable QueueEntry[] entries = new QueueEntry[CHUNK];
+        final @Nullable QueueEntry[] entries;
 
         @Nullable Chunk next;
+
+        Chunk(int places) {
+            entries = new QueueEntry[places];
+        }
     }
 }

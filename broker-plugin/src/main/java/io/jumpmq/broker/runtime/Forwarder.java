@@ -55,7 +55,7 @@ final class Forwarder {
     private final Runnable onCredit;
 
     /** The targets that have taken a message that others have refused. Weak: its queue may be purged meanwhile. */
-    private final Map<QueueEntry, Set<QueuePort>> taken = new WeakHashMap<>();
+    private final Map<QueueEntry, Set<QueuePort>> taken = new WeakHashMap<>(1);
 
     /** What those take that have no answer yet. */
     private long openBytes;
