@@ -13,18 +13,19 @@ final class ArgumentReader {
     /** Ten years: RabbitMQ's bound on times. */
     static final long MAX_MILLIS = 315_360_000_000L;
 
-    private final String queue;
+    private final Change.QueueDeclared declared;
     private final FieldTable arguments;
     private final List<String> names;
 
     /** A reader that may be asked only for these names, so that the list of them stays complete. */
     ArgumentReader(Change.QueueDeclared declared, List<String> names) {
-        this.queue = describe(declared);
+        this.declared = declared;
         this.arguments = declared.arguments();
         this.names = names;
     }
 
-    static String describe(Change.QueueDeclared declared) {
+    /** The queue, as errors name it. */
+    String queue() {
         return "queue '" + declared.name() + "' in vhost '" + declared.vhost() + "'";
     }
 
@@ -82,6 +83,6 @@ final class ArgumentReader {
 
     AmqpException invalid(String name, String reason) {
         return new AmqpException(
-                ReplyCode.PRECONDITION_FAILED, "invalid arg '" + name + "' for " + queue + ": " + reason);
+                ReplyCode.PRECONDITION_FAILED, "invalid arg '" + name + "' for " + queue() + ": " + reason);
     }
 }

@@ -273,9 +273,8 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     private CatalogLog.Batch batch(List<Command> commands, String user, boolean awaited) {
-        List<Command> placed = commands.stream()
-                .map(command -> command instanceof Command.DeclareQueue queue ? withDefaults(queue) : command)
-                .toList();
+        List<Command> placed = new ArrayList<>(commands);
+        placed.replaceAll(command -> command instanceof Command.DeclareQueue queue ? withDefaults(queue) : command);
         return new CatalogLog.Batch(placed, user, awaited, loop.wallMillis());
     }
 

@@ -46,7 +46,8 @@ public interface CatalogLog {
 
         /** What it comes to if it adds more than any log keeps at once; else null. The same on every node. */
         public Outcome.@Nullable TooLarge tooLarge() {
-            if (isShrinking()) {
+            long mostBytes = changes.size() * (Integer.BYTES + (long) Change.MAX_BYTES);
+            if (mostBytes <= MAX_DECISION_BYTES || isShrinking()) {
                 return null;
             }
             long bytes = 0;

@@ -55,16 +55,17 @@ final class Decisions implements Command.Visitor<List<Change>> {
         List<Change> raised = UnlimitedDeliveries.requireKnown(command, catalog.cluster());
         requireAlive(command.connection());
         VirtualHost vhost = vhost(command);
-        List<Change> declared =
-                topology.declareQueue(vhost, command, catalog.highestQueueId() + 1, catalog.cluster()).stream()
-                        .flatMap(queue -> locator.place(queue, vhost.policies(), command).stream())
-                        .toList();
-        return followedBy(declared, raised);
+        List<Change> declared = new ArrayList<>();
+        for (Change.QueueDeclared queue :
+                topology.declareQueue(vhost, command, catalog.highestQueueId() + 1, catalog.cluster())) {
+            declared.addAll(locator.place(queue, vhost.policies(), command));
+        }
+        return followedBy(List.copyOf(declared), raised);
     }
 
     /** A command that changes nothing does not raise the catalog's version either. */
     private static List<Change> followedBy(List<Change> changes, List<Change> raised) {
-        return changes.isEmpty()
+        return changes.isEmpty() || raised.isEmpty()
                 ? changes
                 : Stream.concat(changes.stream(), raised.stream()).toList();
     }

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** A queue's {@code x-} arguments: what they mean, and what RabbitMQ 3.10 says when they mean nothing. */
@@ -61,13 +60,11 @@ final class QueueArguments {
             "x-stream-max-segment-size-bytes",
             "x-initial-cluster-size");
 
-    private final String queue;
     private final FieldTable arguments;
     private final ArgumentReader given;
     private final EffectivePolicy policy;
 
     private QueueArguments(Change.QueueDeclared declared, EffectivePolicy policy) {
-        this.queue = ArgumentReader.describe(declared);
         this.arguments = declared.arguments();
         this.given = new ArgumentReader(declared, NAMES);
         this.policy = policy;
@@ -132,19 +129,19 @@ final class QueueArguments {
 
     /** A negative limit means none: the other of argument and policy counts then, but not the server's default. */
     private OptionalInt deliveryLimit() {
+        OptionalLong argument = given.integer(DELIVERY_LIMIT);
         Long ofPolicy = policy.number(Policy.DELIVERY_LIMIT);
-        return LongStream.concat(
-                        given.integer(DELIVERY_LIMIT).stream(),
-                        ofPolicy == null ? LongStream.empty() : LongStream.of(ofPolicy))
-                .mapToInt(limit -> limit < 0 ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, limit))
-                .min();
+        if (argument.isEmpty() && ofPolicy == null) {
+            return OptionalInt.empty();
+        }
+        long limit = EffectivePolicy.tighter(DELIVERY_LIMIT, argument.orElse(-1), ofPolicy == null ? -1 : ofPolicy);
+        return OptionalInt.of(limit < 0 ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, limit));
     }
 
     /** A policy may name any time; it is cut to the argument's maximum, so that a deadline cannot overflow. */
     private OptionalLong consumerTimeout() {
-        return bound("consumer-timeout", given.number("x-consumer-timeout", MAX_MILLIS)).stream()
-                .map(millis -> Math.min(millis, MAX_MILLIS))
-                .findAny();
+        OptionalLong millis = bound("consumer-timeout", given.number("x-consumer-timeout", MAX_MILLIS));
+        return millis.orElse(0) > MAX_MILLIS ? OptionalLong.of(MAX_MILLIS) : millis;
     }
 
     private OptionalLong bound(String setting, OptionalLong argument) {
@@ -157,14 +154,15 @@ final class QueueArguments {
             if (arguments.has(name)) {
                 throw new AmqpException(
                         ReplyCode.PRECONDITION_FAILED,
-                        "invalid arg '" + name + "' for " + queue + " of queue type "
+                        "invalid arg '" + name + "' for " + given.queue() + " of queue type "
                                 + (quorum ? "rabbit_quorum_queue" : "rabbit_classic_queue"));
             }
         }
         if (quorum && (!declared.durable() || declared.owner() != null || declared.autoDelete())) {
             String property =
                     !declared.durable() ? "non-durable" : declared.owner() != null ? "exclusive-owner" : "auto-delete";
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid property '" + property + "' for " + queue);
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED, "invalid property '" + property + "' for " + given.queue());
         }
     }
 
@@ -191,7 +189,7 @@ final class QueueArguments {
         } else if (type.equals("quorum")) {
             return true;
         } else if (type.equals("stream")) {
-            throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "streams are not supported: " + queue);
+            throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "streams are not supported: " + given.queue());
         }
         throw given.invalid(TYPE, "\"unsupported queue type '" + type + "'\"");
     }
@@ -227,6 +225,7 @@ final class QueueArguments {
         }
         throw new AmqpException(
                 ReplyCode.PRECONDITION_FAILED,
-                "invalid type '" + Inequivalence.typeOf(value) + "' for arg 'x-dead-letter-exchange' in " + queue);
+                "invalid type '" + Inequivalence.typeOf(value) + "' for arg 'x-dead-letter-exchange' in "
+                        + given.queue());
     }
 }

@@ -80,12 +80,9 @@ final class QueueLocator {
     }
 
     private static boolean isBalanced(Change.QueueDeclared queue, EffectivePolicy policy, boolean unlessSaid) {
-        return List.of(LEADER, MASTER).stream()
-                .map(key -> wanted(queue, policy, key))
-                .filter(Objects::nonNull)
-                .findFirst()
-                .map(BALANCED::contains)
-                .orElse(unlessSaid);
+        String leader = wanted(queue, policy, LEADER);
+        String locator = leader == null ? wanted(queue, policy, MASTER) : leader;
+        return locator == null ? unlessSaid : BALANCED.contains(locator);
     }
 
     private static @Nullable String wanted(Change.QueueDeclared queue, EffectivePolicy policy, String key) {

@@ -43,7 +43,9 @@ final class RecordCodec<R> {
         for (RecordComponent component : components) {
             Codec<?> override = unused.remove(component.getName());
             Codec<?> codec = override != null ? override : FieldCodecs.of(component.getGenericType());
-            fields.add(new Field(component.getAccessor(), (Codec<@Nullable Object>) codec));
+            Method accessor = component.getAccessor();
+            accessor.setAccessible(true); // Otherwise each call checks its caller, which costs more than the call.
+            fields.add(new Field(accessor, (Codec<@Nullable Object>) codec));
         }
         if (!unused.isEmpty()) {
             throw new IllegalArgumentException(type + " has no components " + unused.keySet());

@@ -4,11 +4,12 @@ import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.value.FieldTable;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Recognises queues and policies that ask for replicas which they will not get. They are accepted with a warning. */
 public final class MissingReplicas {
+    private static final String TARGET_SIZE = "x-quorum-target-group-size";
+    private static final String INITIAL_SIZE = "x-quorum-initial-group-size";
     private static final String NO_MIRRORS = " has no effect; classic queues are not replicated: use a quorum queue";
 
     private MissingReplicas() {}
@@ -22,9 +23,8 @@ public final class MissingReplicas {
         if (arguments.has("x-ha-policy")) {
             return Optional.of("mirroring (x-ha-policy)" + NO_MIRRORS);
         }
-        return Stream.of("x-quorum-target-group-size", "x-quorum-initial-group-size")
-                .flatMap(key -> tooMany(key, arguments.get(key), nodes).stream())
-                .findFirst();
+        return tooMany(TARGET_SIZE, arguments.get(TARGET_SIZE), nodes)
+                .or(() -> tooMany(INITIAL_SIZE, arguments.get(INITIAL_SIZE), nodes));
     }
 
     /** The warning for a policy. */

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -108,15 +109,21 @@ final class TopologyChanges {
         changes.removeIf(this::isPastCaring);
         if (!changes.isEmpty()) {
             asked = changes.size();
+            List<Command> commands = new ArrayList<>(asked);
+            boolean isAnswered = false;
+            for (Change change : changes) {
+                commands.add(change.command);
+                isAnswered |= change.answered;
+            }
             connection
                     .context()
                     .broker()
                     .commands()
                     .submitEach(
                             connection.context().loop(),
-                            changes.stream().map(change -> change.command).toList(),
+                            commands,
                             connection.user().name(),
-                            changes.stream().anyMatch(change -> change.answered),
+                            isAnswered,
                             connection.guarded(0, this::onOutcomes));
         }
     }
@@ -139,8 +146,8 @@ final class TopologyChanges {
 
     private void onOutcomes(List<Outcome> outcomes) {
         asked = outcomes.size(); // The others are asked for again.
-        List<Change> made = changes.stream().limit(asked).toList();
-        for (int i = 0; i < made.size(); i++) {
+        List<Change> made = List.copyOf(changes);
+        for (int i = 0; i < outcomes.size(); i++) {
             follow(made.get(i), outcomes.get(i));
         }
     }

@@ -218,9 +218,10 @@ public final class Records {
 
     /** Consecutive records with these payloads, to be written at an offset of the file with this number. */
     public static ByteBuffer encode(List<byte[]> payloads, long number, long offset) {
-        int size = payloads.stream()
-                .mapToInt(payload -> padded(ENVELOPE + payload.length))
-                .sum();
+        int size = 0;
+        for (byte[] payload : payloads) {
+            size += padded(ENVELOPE + payload.length);
+        }
         ByteBuffer out = ByteBuffer.allocate(size);
         Records records = new Records();
         for (byte[] payload : payloads) {

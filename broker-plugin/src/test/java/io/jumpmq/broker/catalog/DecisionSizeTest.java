@@ -1,0 +1,29 @@
+package io.jumpmq.broker.catalog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.CatalogLog.Decision;
+import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class DecisionSizeTest {
+    private static Outcome.TooLarge verdict(int count, int bytesEach) {
+        int overhead = ChangeCodec.encode(new Change.GlobalParameterSet("name", "")).length;
+        Change change = new Change.GlobalParameterSet("name", "x".repeat(bytesEach - overhead));
+        List<Change> changes = Collections.nCopies(count, change);
+        return new Decision(changes, changes, true).tooLarge();
+    }
+
+    @Test
+    void aDecisionMayFillTheLimitExactly() {
+        assertThat(verdict(4, Change.MAX_BYTES - Integer.BYTES)).isNull();
+    }
+
+    @Test
+    void fourChangesOfTheLargestSizeExceedTheLimitByTheirLengthFields() {
+        long limit = CatalogLog.MAX_DECISION_BYTES;
+        assertThat(verdict(4, Change.MAX_BYTES)).isEqualTo(new Outcome.TooLarge(limit + 4 * Integer.BYTES, limit));
+    }
+}
