@@ -32,6 +32,7 @@
     <warnings>-Werror</warnings>
     <error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.*generated-.*</error-prone>
     <main.checks>${error-prone} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.jumpmq</main.checks>
+    <test.lint>${error-prone} -Xep:NullAway:OFF</test.lint>
     <test.checks>-proc:none</test.checks>
 
     <!-- JUnit tag expressions. The profiles at the end of this file choose other tests. -->
@@ -577,7 +578,7 @@
       <!-- mvn verify -Plint-tests: Error Prone on the tests too, which takes over a minute. CI builds with it. -->
       <id>lint-tests</id>
       <properties>
-        <test.checks>${error-prone} -Xep:NullAway:OFF</test.checks>
+        <test.checks>${test.lint}</test.checks>
       </properties>
     </profile>
     <profile>

@@ -72,7 +72,7 @@
       <id>bench</id>
       <properties>
         <!-- JMH generates code with an annotation processor, so the default -proc:none would leave no benchmark to run. -->
-        <test.checks>${error-prone} -Xep:NullAway:OFF</test.checks>
+        <test.checks>${test.lint}</test.checks>
         <skipTests>true</skipTests>
         <jmh.arguments>.*</jmh.arguments>
       </properties>
