@@ -74,7 +74,12 @@ public final class EventLoops implements AutoCloseable {
             byExecutor.put(executor, loop);
             threads.put(loop, (EventLoop) executor);
         }
-        catalogGroup = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("jumpmq-catalog"), sockets);
+        catalogGroup = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("jumpmq-catalog"), sockets) {
+            @Override
+            protected IoEventLoop newChild(Executor executor, IoHandlerFactory selectors, Object... unused) {
+                return new FairLoop(this, executor, selectors);
+            }
+        };
         EventLoop thread = catalogGroup.next();
         catalogLoop = new Loop(loops.size(), new NettyLoopThread(thread, clock, onDefect));
         byExecutor.put(thread, catalogLoop);

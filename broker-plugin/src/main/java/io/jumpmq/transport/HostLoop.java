@@ -75,12 +75,6 @@ final class HostLoop extends SocketLoop {
         return handled;
     }
 
-    /** With guests a few dozen, not a second's worth. */
-    @Override
-    protected boolean runAllTasks(long timeoutNanos) {
-        return super.runAllTasks(guests.isEmpty() ? timeoutNanos : 0);
-    }
-
     private boolean runSomeTasks() {
         boolean any = hasTasks() && runAllTasks(0);
         long now = ticker().nanoTime();

@@ -2,14 +2,13 @@ package io.jumpmq.transport;
 
 import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
-import io.netty.channel.SingleThreadIoEventLoop;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /** An event loop of Netty's with {@link LoopSockets}, and a thread of its own. */
-class SocketLoop extends SingleThreadIoEventLoop {
+class SocketLoop extends FairLoop {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     private final Ticks ticks = new Ticks(this);

@@ -21,6 +21,9 @@ public final class Loop {
     /** Batches taken in one turn before other work of the thread, such as sockets, gets its chance. */
     private static final int BATCHES_PER_TURN = 64;
 
+    /** A turn takes no further batch from other loops after this many messages, which are a few milliseconds of work. */
+    private static final int MESSAGES_PER_TURN = 4096;
+
     private static final int MAILBOX_CHUNK = 256;
 
     private final int index;
@@ -242,7 +245,8 @@ public final class Loop {
     private void takeTurn() {
         inTurn = true;
         awake.set(false); // From here on, a new batch wakes the loop again.
-        for (int i = 0; i < BATCHES_PER_TURN; i++) {
+        long enough = received + MESSAGES_PER_TURN;
+        for (int i = 0; i < BATCHES_PER_TURN && received < enough; i++) {
             Batch batch = mailbox.poll();
             if (batch == null) {
                 break;

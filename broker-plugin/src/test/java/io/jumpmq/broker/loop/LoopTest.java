@@ -92,6 +92,21 @@ class LoopTest {
     }
 
     @Test
+    void aTurnEndsAfterAFewThousandMessages() {
+        for (int batch = 0; batch < 20; batch++) {
+            first.run(() -> {
+                for (int i = 0; i < 1_000; i++) {
+                    first.send(second, note, "m");
+                }
+            });
+        }
+        secondThread.tasks.remove().run();
+        assertThat(events).hasSize(5_000);
+        secondThread.runAll();
+        assertThat(events).hasSize(20_000);
+    }
+
+    @Test
     void whatALoopTellsItselfComesAfterTheCall() {
         first.run(() -> {
             first.send(first, note, "later");

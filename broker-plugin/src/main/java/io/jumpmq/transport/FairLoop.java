@@ -1,0 +1,39 @@
+package io.jumpmq.transport;
+
+import io.netty.channel.IoEventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.SingleThreadIoEventLoop;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An event loop that polls its sockets after each round of tasks. A round takes only the tasks that wait when it begins, and a few
+ * dozen at most. Netty's own round lasts a second or more while another thread keeps adding tasks.
+ */
+class FairLoop extends SingleThreadIoEventLoop {
+    private static final int UNCOUNTED = -1;
+
+    private int tasksLeft;
+
+    FairLoop(IoEventLoopGroup group, Executor threads, IoHandlerFactory selectors) {
+        super(group, threads, selectors);
+    }
+
+    @Override
+    protected final boolean runAllTasks(long timeoutNanos) {
+        tasksLeft = UNCOUNTED;
+        return super.runAllTasks(0);
+    }
+
+    @Override
+    protected final @Nullable Runnable pollTask() {
+        if (tasksLeft == UNCOUNTED) {
+            tasksLeft = pendingTasks(); // By now Netty has added the timers that are due.
+        }
+        if (tasksLeft == 0) {
+            return null;
+        }
+        tasksLeft--;
+        return super.pollTask();
+    }
+}
