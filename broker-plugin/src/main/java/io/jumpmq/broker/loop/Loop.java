@@ -159,6 +159,11 @@ public final class Loop {
         return backlog.get();
     }
 
+    /** Whether more than four turns of messages wait here. The answer is a moment old. */
+    public boolean isBehind() {
+        return backlog() > 4 * MESSAGES_PER_TURN;
+    }
+
     /** How much memory the messages take that wait here, as far as they {@linkplain Sized tell}. A moment old. */
     public long backlogBytes() {
         return backlogBytes.get();

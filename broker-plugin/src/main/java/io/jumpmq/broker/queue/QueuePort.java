@@ -33,7 +33,7 @@ public interface QueuePort {
     /** Takes a message, and answers with {@link Publication#answer}. */
     void publish(Loop from, Publication publication);
 
-    /** Flow control: whether publishers should pause for consumers that are busy emptying it. Any thread; a moment old. */
+    /** Flow control: whether publishers should pause so that its consumers or its loop catch up. Any thread; a moment old. */
     boolean isThrottled();
 
     /** Whether it runs on this node, whose own congestion its publishers wait for. */

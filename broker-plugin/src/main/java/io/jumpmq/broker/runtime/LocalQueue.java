@@ -274,7 +274,7 @@ final class LocalQueue implements QueueLeader {
 
     @Override
     public boolean isThrottled() {
-        return memory.isThrottled() || log.isThrottled();
+        return memory.isThrottled() || log.isThrottled() || loop.isBehind();
     }
 
     @Override

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.value.FieldTable;
@@ -14,6 +16,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -97,6 +100,18 @@ class FlowControlTest {
         publisher.pauseMillis();
         publish(1);
         assertThat(publisher.pauseMillis()).isPositive();
+    }
+
+    @Test
+    void aQueueIsThrottledWhileItsLoopIsFarBehind() {
+        QueueRecord queue = broker.broker().catalog().vhost("/").queue("q");
+        Loop loop = broker.broker().queues().loopOf(queue);
+        IntStream.range(0, 16_384).forEach(number -> loop.submit(ignored -> {}, number));
+        assertThat(queue.port().isThrottled()).isFalse();
+        loop.submit(ignored -> {}, "one more");
+        assertThat(queue.port().isThrottled()).isTrue();
+        broker.settle();
+        assertThat(queue.port().isThrottled()).isFalse();
     }
 
     private void publish(int count) {
