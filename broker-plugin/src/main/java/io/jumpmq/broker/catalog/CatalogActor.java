@@ -358,9 +358,17 @@ public final class CatalogActor implements CatalogLog.Machine {
         List<Command> commands = batch.commands();
         List<Change> changes = commands.size() == 1 ? decide(catalog, commands, 0) : rehearse(commands);
         List<Change> noted = Rings.noted(changes, catalog, batch.atMillis(), batch.user());
-        boolean durable =
-                batch.awaited() && (commands.size() > 1 || changes.stream().anyMatch(catalog::isDurable));
+        boolean durable = batch.awaited() && (commands.size() > 1 || isAnyDurable(changes));
         return new CatalogLog.Decision(changes, noted, durable);
+    }
+
+    private boolean isAnyDurable(List<Change> changes) {
+        for (Change change : changes) {
+            if (catalog.isDurable(change)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static List<Change> decide(Catalog by, List<Command> commands, int index) {

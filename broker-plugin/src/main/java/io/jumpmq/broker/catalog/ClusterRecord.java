@@ -168,7 +168,12 @@ public final class ClusterRecord {
 
     /** Whether the software of every member knows a catalog version; true on a standalone node. */
     public boolean allKnow(int catalogVersion) {
-        return members.values().stream().allMatch(member -> member.catalogVersion() >= catalogVersion);
+        for (Change.MemberPut member : members.values()) {
+            if (member.catalogVersion() < catalogVersion) {
+                return false;
+            }
+        }
+        return true;
     }
 
     List<Change> forget(NodeId node, int ceiling) {

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class FinalPlacements {
     /** For each declaration and placement, the last placement of the same queue. */
-    private final IdentityHashMap<Change, Change.Placement> last = new IdentityHashMap<>();
+    private final IdentityHashMap<Change, Change.Placement> last = new IdentityHashMap<>(0);
 
     /** The last placements of the queues that the run also declares. */
-    private final IdentityHashMap<Change, Change.QueueDeclared> declared = new IdentityHashMap<>();
+    private final IdentityHashMap<Change, Change.QueueDeclared> declared = new IdentityHashMap<>(0);
 
     FinalPlacements(List<Change> changes) {
         Map<List<String>, Change.Placement> byName = new HashMap<>();

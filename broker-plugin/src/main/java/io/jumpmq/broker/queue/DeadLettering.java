@@ -55,7 +55,11 @@ final class DeadLettering {
         hasExchange = settings.deadLetterExchange() != null;
         atLeastOnce = settings.deadLettersAtLeastOnce();
         if (!atLeastOnce) {
-            failed.stream().filter(this::unkeep).forEach(waiting::insert);
+            for (QueueEntry entry : failed) {
+                if (unkeep(entry)) {
+                    waiting.insert(entry);
+                }
+            }
             failed.clear();
             retryAtMillis = QueueEntry.NEVER;
             send();
