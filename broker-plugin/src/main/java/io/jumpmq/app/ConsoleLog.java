@@ -3,10 +3,8 @@ package io.jumpmq.app;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +24,7 @@ final class ConsoleLog {
         }
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
-        PatternLayoutEncoder encoder = lines(context);
+        TextLines encoder = new TextLines();
         encoder.start();
         ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
         console.setContext(context);
@@ -38,17 +36,6 @@ final class ConsoleLog {
         root.setLevel(Level.INFO);
         LIBRARIES.forEach(library -> context.getLogger(library).setLevel(Level.WARN));
         context.getLogger("io.microraft").setLevel(Level.ERROR); // It warns of each vote that comes late.
-    }
-
-    /** Lines for people. */
-    static PatternLayoutEncoder lines(LoggerContext context) {
-        PatternLayoutEncoder encoder = new PatternLayoutEncoder();
-        encoder.setContext(context);
-        encoder.setCharset(StandardCharsets.UTF_8); // Whatever the locale, as all else that is printed.
-        // Names of users, queues and files may hold anything: no line of theirs is to pass for one of ours.
-        encoder.setPattern(
-                "%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0} %replace(%msg){'[\\p{Cc}\\u2028\\u2029]+', ' '}%n");
-        return encoder;
     }
 
     /** Logs no less than this from now on. */

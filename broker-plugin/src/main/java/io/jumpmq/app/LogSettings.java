@@ -3,7 +3,6 @@ package io.jumpmq.app;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.filter.ThresholdFilter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
@@ -58,9 +57,7 @@ record LogSettings(Settings settings) {
     }
 
     private static RecentLog recent(LoggerContext context) {
-        PatternLayoutEncoder lines = ConsoleLog.lines(context);
-        lines.start();
-        RecentLog recent = new RecentLog(lines);
+        RecentLog recent = new RecentLog();
         recent.setContext(context);
         recent.start();
         return recent;
@@ -166,7 +163,7 @@ record LogSettings(Settings settings) {
     private Appender<ILoggingEvent> started(
             OutputStreamAppender<ILoggingEvent> appender, LogOptions options, LoggerContext context) {
         Encoder<ILoggingEvent> encoder =
-                settings.get(options.formatter()).equals("json") ? new JsonLines() : ConsoleLog.lines(context);
+                settings.get(options.formatter()).equals("json") ? new JsonLines() : new TextLines();
         encoder.setContext(context);
         encoder.start();
         appender.addFilter(threshold(settings.get(options.level())));

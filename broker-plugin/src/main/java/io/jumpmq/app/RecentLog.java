@@ -1,9 +1,7 @@
 package io.jumpmq.app;
 
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.List;
 
@@ -12,26 +10,29 @@ final class RecentLog extends AppenderBase<ILoggingEvent> {
     static final int MAX_LINES = 300;
     static final int MAX_LINE = 1_000;
 
-    private final PatternLayoutEncoder encoder;
+    private final TextLines format = new TextLines();
     private final ArrayDeque<String> lines = new ArrayDeque<>();
 
-    RecentLog(PatternLayoutEncoder encoder) {
-        this.encoder = encoder;
+    @Override
+    public void start() {
+        format.start();
+        super.start();
     }
 
     @Override
     protected void append(ILoggingEvent event) {
-        // With what belongs to it, such as a stack trace.
-        String[] text = new String(encoder.encode(event), StandardCharsets.UTF_8).split("\\R", -1);
+        keep(format.line(event));
+        if (event.getThrowableProxy() != null) {
+            format.trace(event).lines().filter(line -> !line.isEmpty()).forEach(this::keep);
+        }
+    }
+
+    private void keep(String line) {
         synchronized (lines) {
-            for (String line : text) {
-                if (!line.isEmpty()) {
-                    lines.add(line.length() <= MAX_LINE ? line : line.substring(0, MAX_LINE) + "…");
-                }
-            }
-            while (lines.size() > MAX_LINES) {
+            if (lines.size() == MAX_LINES) {
                 lines.remove();
             }
+            lines.add(line.length() <= MAX_LINE ? line : line.substring(0, MAX_LINE) + "…");
         }
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import org.junit.jupiter.api.Test;
 
@@ -14,9 +13,7 @@ class RecentLogTest {
     void keepsTheLastLinesAndNoMore() {
         LoggerContext context = new LoggerContext();
         context.setMDCAdapter(new LogbackMDCAdapter());
-        PatternLayoutEncoder lines = ConsoleLog.lines(context);
-        lines.start();
-        RecentLog recent = new RecentLog(lines);
+        RecentLog recent = new RecentLog();
         recent.setContext(context);
         recent.start();
         Logger logger = context.getLogger("jumpmq.test");
