@@ -1,5 +1,6 @@
 package io.jumpmq.security;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,17 +20,19 @@ public record Mechanisms(
             new Mechanisms(List.of(Mechanism.PLAIN, Mechanism.AMQPLAIN), CertificateName.DEFAULT, null);
 
     public Mechanisms {
-        offered = List.copyOf(offered);
+        offered = offered.stream().distinct().toList();
     }
 
     /** Those for a client. */
     List<Mechanism> offeredTo(Peer peer) {
-        return offered.stream()
-                .filter(mechanism -> switch (mechanism) {
-                    case PLAIN, AMQPLAIN -> true;
-                    case EXTERNAL -> peer.isSecured(); // Even without a certificate: what is refused then says why.
-                    case ANONYMOUS -> anonymous != null;
-                })
-                .toList();
+        List<Mechanism> usable = new ArrayList<>(offered);
+        if (!peer.isSecured()) {
+            usable.remove(
+                    Mechanism.EXTERNAL); // With TLS it is offered even without a certificate, so a refusal can say why.
+        }
+        if (anonymous == null) {
+            usable.remove(Mechanism.ANONYMOUS);
+        }
+        return usable;
     }
 }

@@ -157,9 +157,9 @@ public final class Catalog {
 
     /** The queues that only this connection may use, in the order of their ids. */
     List<QueueRecord> exclusiveTo(ConnectionId connection) {
-        return exclusiveQueues.getOrDefault(connection, Set.of()).stream()
-                .sorted(Comparator.comparingLong(QueueRecord::id))
-                .toList();
+        List<QueueRecord> queues = new ArrayList<>(exclusiveQueues.getOrDefault(connection, Set.of()));
+        queues.sort(Comparator.comparingLong(QueueRecord::id));
+        return queues;
     }
 
     /** The connections of a node that own exclusive queues, in no order. On the catalog's loop. */

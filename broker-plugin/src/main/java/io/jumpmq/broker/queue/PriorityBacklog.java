@@ -2,7 +2,6 @@ package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.message.Message;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -80,7 +79,12 @@ final class PriorityBacklog implements Backlog {
 
     @Override
     public boolean isStopped() {
-        return Arrays.stream(byLevel).anyMatch(sequence -> sequence != null && sequence.isStopped());
+        for (PagedSequence sequence : byLevel) {
+            if (sequence != null && sequence.isStopped()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override

@@ -11,7 +11,7 @@ import io.jumpmq.session.PacedConnection;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
-import java.util.stream.Collectors;
+import java.util.StringJoiner;
 
 /**
  * One AMQP 0-9-1 connection: bytes and ticks go in, frames and requests come out. Not thread-safe; it belongs to its loop
@@ -36,8 +36,9 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     void begin() {
         become(new Handshake.AwaitingStartOk(this));
         frames.frameMax(Login.maxFrameBytes(context(), ConnectionSettings.FRAME_MIN_BYTES));
-        String mechanisms = Login.offeredTo(context()).stream().map(Enum::name).collect(Collectors.joining(" "));
-        send(0, new Method.ConnectionStart(0, 9, context().serverProperties(), mechanisms, "en_US"));
+        StringJoiner mechanisms = new StringJoiner(" ");
+        Login.offeredTo(context()).forEach(mechanism -> mechanisms.add(mechanism.name()));
+        send(0, new Method.ConnectionStart(0, 9, context().serverProperties(), mechanisms.toString(), "en_US"));
     }
 
     // Frames in.
