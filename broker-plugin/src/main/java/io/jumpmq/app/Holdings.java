@@ -18,7 +18,7 @@ record Holdings(boolean hasData, boolean hasPeers) {
                 catalog.users().size() > 1
                         || catalog.vhosts().size() > 1
                         || catalog.vhosts().stream().anyMatch(Holdings::isUsed),
-                cluster.member(self) != null && cluster.members().size() > 1);
+                cluster.member(self) != null && cluster.size() > 1);
     }
 
     private static boolean isUsed(VirtualHost vhost) {

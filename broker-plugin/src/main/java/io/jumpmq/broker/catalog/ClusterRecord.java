@@ -65,6 +65,11 @@ public final class ClusterRecord {
         return members.values().stream().map(Change.MemberPut::member).toList();
     }
 
+    /** The number of members; 0 on a standalone node. */
+    public int size() {
+        return members.size();
+    }
+
     /** A member, or null. */
     public @Nullable Member member(NodeId node) {
         Change.MemberPut put = members.get(node);

@@ -73,7 +73,7 @@ final class NodeLifecycle {
         if (hasStarted(now)) {
             return List.of();
         }
-        boolean isOnlyNode = catalog.cluster().members().size() == 1;
+        boolean isOnlyNode = catalog.cluster().size() == 1;
         List<Change> changes = exchangesEndWithTheirNode()
                 ? endBefore(now, new Removal(), exchange -> exchange.home().endedBefore(now))
                 : endBefore(

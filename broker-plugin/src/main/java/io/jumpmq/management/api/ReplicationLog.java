@@ -34,9 +34,8 @@ public final class ReplicationLog implements BrokerListener {
 
     @Override
     public void queueDeclared(QueueRecord queue) {
-        if (!queue.arguments().isEmpty()
-                && queue.home().node().equals(node.cluster().self())) {
-            int nodes = Math.max(1, node.broker().catalog().cluster().members().size());
+        if (queue.home().node().equals(node.cluster().self())) {
+            int nodes = Math.max(1, node.broker().catalog().cluster().size());
             MissingReplicas.of(queue.arguments(), nodes).ifPresent(warning -> log(queue, warning));
         }
     }
