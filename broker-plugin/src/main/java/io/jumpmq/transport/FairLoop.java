@@ -19,8 +19,14 @@ class FairLoop extends SingleThreadIoEventLoop {
         super(group, threads, selectors);
     }
 
+    /** Netty's call between two polls. Its timeout is the long round that this class replaces. */
     @Override
     protected final boolean runAllTasks(long timeoutNanos) {
+        return runRound();
+    }
+
+    /** Runs one round, and returns whether it had a task. */
+    final boolean runRound() {
         tasksLeft = UNCOUNTED;
         return super.runAllTasks(0);
     }

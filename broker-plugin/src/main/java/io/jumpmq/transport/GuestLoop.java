@@ -75,6 +75,6 @@ final class GuestLoop extends SocketLoop {
 
     /** Runs a few dozen of those that are due at most. Returns whether there were any. */
     boolean runSomeTasks(long now) {
-        return dueNanos() <= now && runAllTasks(0);
+        return dueNanos() <= now && runRound();
     }
 }

@@ -76,7 +76,7 @@ final class HostLoop extends SocketLoop {
     }
 
     private boolean runSomeTasks() {
-        boolean any = hasTasks() && runAllTasks(0);
+        boolean any = hasTasks() && runRound();
         long now = ticker().nanoTime();
         for (int i = 0; i < guests.size(); i++) {
             any |= guests.get(i).runSomeTasks(now);

@@ -4,14 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.SteadyClock;
-import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
 import io.netty.util.ReferenceCountUtil;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +41,7 @@ class FairLoopTest {
         loops = new EventLoops(2, SteadyClock.ofMachine(), defects::add, busyNanos -> now -> isShared);
         Loop loop = kind.equals("catalog") ? loops.catalogLoop() : loops.loops().get(kind.equals("host") ? 0 : 1);
         EventLoop thread = loops.thread(loop);
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), listen(thread))) {
+        try (Socket socket = LoopbackServer.connect(thread, accepted, this::onRead)) {
             accepted.get();
             thread.submit(() -> {
                         socket.getOutputStream().write(1);
@@ -64,25 +60,8 @@ class FairLoopTest {
         }
     }
 
-    private int listen(EventLoop thread) throws InterruptedException {
-        Channel server = new ServerBootstrap()
-                .group(thread)
-                .channel(EventLoops.serverChannel())
-                .childHandler(new ChannelInboundHandlerAdapter() {
-                    @Override
-                    public void channelActive(ChannelHandlerContext context) {
-                        accepted.complete(context.channel());
-                    }
-
-                    @Override
-                    public void channelRead(ChannelHandlerContext context, Object read) {
-                        ReferenceCountUtil.release(read);
-                        tasksBeforeRead.complete(tasks);
-                    }
-                })
-                .bind(InetAddress.getLoopbackAddress(), 0)
-                .sync()
-                .channel();
-        return ((InetSocketAddress) server.localAddress()).getPort();
+    private void onRead(ChannelHandlerContext unused, Object read) {
+        ReferenceCountUtil.release(read);
+        tasksBeforeRead.complete(tasks);
     }
 }

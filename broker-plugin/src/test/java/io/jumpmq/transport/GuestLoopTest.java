@@ -4,13 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.SteadyClock;
-import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -65,28 +60,10 @@ class GuestLoopTest {
 
     /** To a server on the guest, which sends back what it reads. */
     private Socket connect() throws IOException, InterruptedException {
-        Channel server = new ServerBootstrap()
-                .group(loops.thread(guest))
-                .channel(EventLoops.serverChannel())
-                .childHandler(new ChannelInboundHandlerAdapter() {
-                    @Override
-                    public void channelActive(ChannelHandlerContext context) {
-                        accepted.complete(context.channel());
-                    }
-
-                    @Override
-                    public void channelRead(ChannelHandlerContext context, Object read) {
-                        reads.incrementAndGet();
-                        context.writeAndFlush(read);
-                    }
-                })
-                .bind(InetAddress.getLoopbackAddress(), 0)
-                .sync()
-                .channel();
-        Socket socket =
-                new Socket(InetAddress.getLoopbackAddress(), ((InetSocketAddress) server.localAddress()).getPort());
-        socket.setSoTimeout(60_000);
-        return socket;
+        return LoopbackServer.connect(loops.thread(guest), accepted, (context, read) -> {
+            reads.incrementAndGet();
+            context.writeAndFlush(read);
+        });
     }
 
     /** All is sent before any is read, so that the server waits to write, too. */
