@@ -9,8 +9,11 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launcher's defaults give way to the user's options, wherever Java takes these from. A script stands in for Java, and prints its arguments. */
@@ -53,6 +56,30 @@ class LauncherOptionsTest {
         assertThat(javaArguments("server", variable, "-XX:MaxRAMPercentage=75 -Xms1g -XX:+UsePerfData"))
                 .contains(SERIAL, "-XX:MetaspaceSize=64m")
                 .doesNotContain("-XX:MaxRAMPercentage=50", "-Xms24m", "-XX:-UsePerfData");
+    }
+
+    @ParameterizedTest
+    @EnabledOnOs(OS.LINUX)
+    @CsvSource({
+        "17, 0, false",
+        "17.0.2, 0, false",
+        "17.0.15, 0, true",
+        "17.0.15, 1, false",
+        "20.0.2, 0, false",
+        "21.0.1, 0, false",
+        "21.0.11, 0, true",
+        "22, 0, false",
+        "25.0.3, 0, true"
+    })
+    void onlyAJavaThatCanTrimItsNativeHeapGetsTheOption(String version, int getconfStatus, boolean trims)
+            throws Exception {
+        Files.writeString(folder.resolve("release"), "JAVA_VERSION=\"" + version + "\"\n");
+        Path getconf = Files.writeString(folder.resolve("bin/getconf"), "#!/bin/sh\nexit " + getconfStatus + "\n");
+        assertThat(getconf.toFile().setExecutable(true)).isTrue();
+
+        List<String> arguments = javaArguments("server", "PATH", getconf.getParent() + ":" + System.getenv("PATH"));
+
+        assertThat(arguments.contains("-XX:TrimNativeHeapInterval=2000")).isEqualTo(trims);
     }
 
     @Test
