@@ -28,8 +28,6 @@ public final class CatalogActor implements CatalogLog.Machine {
     private final CatalogLog log;
     private final Receiver<Request> propose = this::onRequest;
     private final Receiver<Sequence> proposeEach = this::onSequence;
-    private final Receiver<AnsweredSequence> answeredSequence = this::onSequenceAnswered;
-    private final Receiver<Answered> answeredHere = this::onAnsweredHere;
 
     /** Whether all live nodes are waited for where nobody says otherwise. */
     private volatile boolean awaitsAll;
@@ -136,16 +134,12 @@ public final class CatalogActor implements CatalogLog.Machine {
         }
     }
 
-    private record Answered(Request request, Scope scope, CatalogLog.Outcome outcome) {}
-
     private record Sequence(
             List<Command> commands, String user, boolean awaited, Consumer<List<CatalogLog.Outcome>> answer) {
         Request first() {
             return new Request(commands.subList(0, 1), user, awaited, outcome -> answer.accept(List.of(outcome)));
         }
     }
-
-    private record AnsweredSequence(Sequence sequence, List<CatalogLog.Outcome> outcomes) {}
 
     /**
      * Decides and applies a command; {@code answer} is then received on {@code from}.
@@ -160,7 +154,7 @@ public final class CatalogActor implements CatalogLog.Machine {
     /** As {@link #submit}, for commands that take effect together or not at all. */
     public void submitAll(
             Loop from, List<Command> commands, String user, boolean awaited, Receiver<CatalogLog.Outcome> answer) {
-        from.send(loop, propose, new Request(commands, user, awaited, outcome -> loop.send(from, answer, outcome)));
+        from.send(loop, propose, new Request(commands, user, awaited, outcome -> from.submit(answer, outcome)));
     }
 
     /**
@@ -174,10 +168,7 @@ public final class CatalogActor implements CatalogLog.Machine {
             String user,
             boolean awaited,
             Receiver<List<CatalogLog.Outcome>> answer) {
-        from.send(
-                loop,
-                proposeEach,
-                new Sequence(commands, user, awaited, outcomes -> loop.send(from, answer, outcomes)));
+        from.send(loop, proposeEach, new Sequence(commands, user, awaited, outcomes -> from.submit(answer, outcomes)));
     }
 
     /** Reports that this node has done its part in a queue's move. */
@@ -208,7 +199,7 @@ public final class CatalogActor implements CatalogLog.Machine {
      */
     public CompletableFuture<List<Change>> administer(List<Command> commands, String user) {
         CompletableFuture<List<Change>> done = new CompletableFuture<>();
-        loop.submit(propose, new Request(commands, user, true, outcome -> {
+        Receiver<CatalogLog.Outcome> answer = outcome -> {
             AmqpException failure = outcome.failure();
             if (outcome instanceof CatalogLog.Outcome.Refused refused && refused.index() >= 0) {
                 done.completeExceptionally(new RefusedCommandException(refused.index(), refused.reason()));
@@ -217,7 +208,8 @@ public final class CatalogActor implements CatalogLog.Machine {
             } else {
                 done.complete(outcome.changes());
             }
-        }));
+        };
+        loop.submit(propose, new Request(commands, user, true, outcome -> loop.submit(answer, outcome)));
         return done;
     }
 
@@ -259,13 +251,13 @@ public final class CatalogActor implements CatalogLog.Machine {
                 asked.first(),
                 () -> log.proposeEach(
                         batch(commands, asked.user, asked.awaited),
-                        outcomes -> loop.submit(answeredSequence, new AnsweredSequence(asked, outcomes))));
+                        afterApplying(outcomes -> onSequenceAnswered(asked, outcomes))));
     }
 
     /** The whole sequence shares one wait for the other nodes, so pipelining is kept. */
-    private void onSequenceAnswered(AnsweredSequence done) {
-        Runnable answer = () -> done.sequence.answer.accept(done.outcomes);
-        if (done.outcomes.get(0).failure() == null) {
+    private void onSequenceAnswered(Sequence asked, List<CatalogLog.Outcome> outcomes) {
+        Runnable answer = () -> asked.answer.accept(outcomes);
+        if (outcomes.get(0).failure() == null) {
             log.awaitPropagation(answer);
         } else {
             answer.run();
@@ -301,7 +293,7 @@ public final class CatalogActor implements CatalogLog.Machine {
             AwaitArgument await = new AwaitArgument(request.commands, byDefault);
             log.propose(
                     batch(await.commands(), request.user, request.awaited),
-                    outcome -> loop.submit(answeredHere, new Answered(request, await.scope(), outcome)));
+                    afterApplying(outcome -> onAnsweredHere(request, await.scope(), outcome)));
         });
     }
 
@@ -327,15 +319,25 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /** This node has decided the request; a change may still have to reach the other nodes. */
-    private void onAnsweredHere(Answered done) {
-        Request request = done.request;
-        switch (done.outcome.failure() == null ? done.scope : Scope.SELF) {
-            case SELF -> request.tell(done.outcome);
-            case PROPAGATION -> log.awaitPropagation(() -> request.tell(done.outcome));
+    private void onAnsweredHere(Request request, Scope scope, CatalogLog.Outcome outcome) {
+        switch (outcome.failure() == null ? scope : Scope.SELF) {
+            case SELF -> request.tell(outcome);
+            case PROPAGATION -> log.awaitPropagation(() -> request.tell(outcome));
             case ALL ->
-                log.awaitOthers(behind -> loop.submit(
-                        request::tell, behind.isEmpty() ? done.outcome : new CatalogLog.Outcome.NotEverywhere(behind)));
+                log.awaitOthers(behind ->
+                        request.tell(behind.isEmpty() ? outcome : new CatalogLog.Outcome.NotEverywhere(behind)));
         }
+    }
+
+    /**
+     * Takes the log's answer to a proposal of this turn, from any thread. It holds the answer until the other loops have been handed
+     * what the change means for them, so that a client that reads it finds the effect everywhere.
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // The action only hands the answer over.
+    private <T> Consumer<T> afterApplying(Consumer<T> then) {
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        loop.atTurnEnd(() -> answer.thenAccept(given -> log.afterApplying(loop, () -> then.accept(given))));
+        return answer::complete;
     }
 
     private static String shown(Object commands) {

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.List;
@@ -172,6 +173,16 @@ public interface CatalogLog {
      */
     default void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
         propose(batch.each().get(0), outcome -> answer.accept(List.of(outcome)));
+    }
+
+    /**
+     * Runs {@code then} once the turn that applied an answered proposal has ended, on a thread that may call {@link #awaitOthers} and
+     * {@link #awaitPropagation}. Any thread, after the turn that proposed it.
+     *
+     * @param loop the catalog's
+     */
+    default void afterApplying(Loop loop, Runnable then) {
+        loop.submit(loop::atTurnEnd, then);
     }
 
     /**

@@ -21,6 +21,7 @@ import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.broker.queue.Remainder;
 import io.jumpmq.broker.queue.Resumed;
@@ -94,6 +95,21 @@ final class LocalQueue implements QueueLeader {
         }
         memory.update(core, loop.nowMillis());
         alarm.update();
+    }
+
+    /**
+     * Starts a queue without replicas, on the catalog's loop and before other threads can reach it. Its own loop is woken only if there
+     * are messages to recover or a clock to start.
+     */
+    void startAlone(Recovered recovered) {
+        QueueSettings settings = queue.settings();
+        if (Recovered.NOTHING.equals(recovered) && settings.expiresMillis().isEmpty() && settings.elastic() == null) {
+            isStarted = true;
+            resumptions.start(0);
+            mailbox.openUnused();
+        } else {
+            loop.submit(found -> start(found, 0), recovered);
+        }
     }
 
     // Leadership, on the queue's loop.

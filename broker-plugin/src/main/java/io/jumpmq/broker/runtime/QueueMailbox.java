@@ -50,6 +50,12 @@ final class QueueMailbox {
         loop.submit(run, work);
     }
 
+    /** Opens it without a turn of the queue's loop, before other threads can reach it. */
+    void openUnused() {
+        holds.remove(Hold.START);
+        isOpen = holds.isEmpty();
+    }
+
     // On the queue's loop.
 
     /** Whether work may run at once. Per-message callers check this, and then call {@link #worked}, to avoid an allocation. */

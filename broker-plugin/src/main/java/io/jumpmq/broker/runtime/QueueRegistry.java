@@ -7,7 +7,6 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.ConsumerExit;
-import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.QueueLeader;
@@ -21,7 +20,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,10 +81,10 @@ public final class QueueRegistry {
     public QueueLeader run(QueueRecord queue) {
         long storeId = queue.site().id();
         Loop loop = loopOf(queue);
-        QueueLeader leader = lead(queue, storeId, listener -> context.store().open(storeId, loop, listener));
-        LogListener.Recovered recovered = context.store().recovered(storeId, queue.settings());
-        loop.submit(found -> leader.start(found, 0), recovered);
-        return leader;
+        LocalQueue leader =
+                new LocalQueue(context, queue, loop, listener -> context.store().open(storeId, loop, listener));
+        leader.startAlone(context.store().recovered(storeId, queue.settings()));
+        return register(storeId, leader);
     }
 
     /** Discards a deleted queue's port, and its messages if it runs here. */
@@ -104,12 +102,11 @@ public final class QueueRegistry {
 
     /** Creates and registers a queue's leader. The caller starts it, and passes the log's callbacks on to it. */
     public QueueLeader lead(QueueRecord queue, long storeId, MessageLog log) {
-        return lead(queue, storeId, listener -> log);
+        return register(storeId, new LocalQueue(context, queue, loopOf(queue), listener -> log));
     }
 
-    private QueueLeader lead(QueueRecord queue, long storeId, Function<LogListener, MessageLog> open) {
+    private QueueLeader register(long storeId, LocalQueue leader) {
         context.counters().events().count(NodeCounters.Event.QUEUE_CREATED);
-        LocalQueue leader = new LocalQueue(context, queue, loopOf(queue), open);
         local.put(storeId, leader);
         return leader;
     }

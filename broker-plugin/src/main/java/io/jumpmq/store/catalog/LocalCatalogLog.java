@@ -3,6 +3,7 @@ package io.jumpmq.store.catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.RefusedCommandException;
+import io.jumpmq.broker.loop.Loop;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -68,6 +69,12 @@ public final class LocalCatalogLog implements CatalogLog {
     @Override
     public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
         carryOut(batch.each(), answer);
+    }
+
+    /** The proposal's own turn applied it, and there are no other nodes to wait for: the flushing thread can answer. */
+    @Override
+    public void afterApplying(Loop loop, Runnable then) {
+        then.run();
     }
 
     private void carryOut(List<Batch> batches, Consumer<List<Outcome>> answer) {

@@ -3,7 +3,6 @@ package io.jumpmq.broker.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.testing.Timeouts;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -14,43 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /** Loops on a thread that the test steps through, and once on real ones. */
 class LoopTest {
-    /** Runs nothing until it is told to. */
-    private static final class Steps implements LoopThread {
-        final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-        final List<Throwable> failures = new ArrayList<>();
-        int wakeUps;
-        long nowMillis = 42;
-
-        @Override
-        public void execute(Runnable task) {
-            wakeUps++;
-            tasks.add(task);
-        }
-
-        @Override
-        public void schedule(Runnable task, long delayMillis) {
-            tasks.add(task);
-        }
-
-        @Override
-        public long nowMillis() {
-            return nowMillis;
-        }
-
-        @Override
-        public void failed(Throwable failure) {
-            failures.add(failure);
-        }
-
-        void runAll() {
-            while (!tasks.isEmpty()) {
-                tasks.remove().run();
-            }
-        }
-    }
-
-    private final Steps firstThread = new Steps();
-    private final Steps secondThread = new Steps();
+    private final SteppedThread firstThread = new SteppedThread();
+    private final SteppedThread secondThread = new SteppedThread();
     private final Loop first = new Loop(0, firstThread);
     private final Loop second = new Loop(1, secondThread);
     private final List<String> events = new ArrayList<>();
@@ -68,7 +32,7 @@ class LoopTest {
         assertThat(first.nowMillis()).as("asked after a turn").isEqualTo(60);
         firstThread.nowMillis = 70;
         first.submit(unused -> events.add(String.valueOf(first.nowMillis())), "");
-        firstThread.runAll();
+        firstThread.runTasks();
         assertThat(events).containsExactly("70");
     }
 
@@ -82,7 +46,7 @@ class LoopTest {
         });
         assertThat(secondThread.wakeUps).isEqualTo(1);
         assertThat(second.backlog()).isEqualTo(100);
-        secondThread.runAll();
+        secondThread.runTasks();
         assertThat(second.backlog()).isZero();
         assertThat(second.received()).isEqualTo(100);
         assertThat(second.turns()).isEqualTo(1);
@@ -102,7 +66,7 @@ class LoopTest {
         }
         secondThread.tasks.remove().run();
         assertThat(events).hasSize(5_000);
-        secondThread.runAll();
+        secondThread.runTasks();
         assertThat(events).hasSize(20_000);
     }
 
@@ -122,7 +86,7 @@ class LoopTest {
             first.send(first, (Receiver<String>) message -> first.send(second, note, message), "on");
         });
         assertThat(events).containsExactly("flush, 1 handed over");
-        secondThread.runAll();
+        secondThread.runTasks();
         assertThat(events).endsWith("on");
     }
 
@@ -139,7 +103,7 @@ class LoopTest {
         };
         first.run(() -> first.send(first, again, 1_000));
         assertThat(events).as("it yields").hasSizeLessThan(200);
-        firstThread.runAll();
+        firstThread.runTasks();
         assertThat(events).hasSize(1_001);
     }
 
@@ -155,7 +119,7 @@ class LoopTest {
             first.send(second, note, "good");
             throw new IllegalArgumentException("the caller itself");
         });
-        secondThread.runAll();
+        secondThread.runTasks();
         assertThat(events).containsExactly("good");
         assertThat(firstThread.failures).singleElement().isInstanceOf(IllegalArgumentException.class);
         assertThat(secondThread.failures).singleElement().isInstanceOf(IllegalStateException.class);

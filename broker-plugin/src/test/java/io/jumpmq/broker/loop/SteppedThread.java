@@ -1,0 +1,41 @@
+package io.jumpmq.broker.loop;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A loop's thread that runs its tasks only in {@link #runTasks}, and only collects its timers. */
+public final class SteppedThread implements LoopThread {
+    final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+    public final List<Runnable> timers = new ArrayList<>();
+    public final List<Throwable> failures = new ArrayList<>();
+    public int wakeUps;
+    long nowMillis = 42;
+
+    @Override
+    public void execute(Runnable task) {
+        wakeUps++;
+        tasks.add(task);
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayMillis) {
+        timers.add(task);
+    }
+
+    @Override
+    public long nowMillis() {
+        return nowMillis;
+    }
+
+    @Override
+    public void failed(Throwable failure) {
+        failures.add(failure);
+    }
+
+    public void runTasks() {
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
+        }
+    }
+}
