@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.message.Message;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -224,11 +225,7 @@ final class PagedSequence {
     /** If more than {@code keepBytes} are in memory, pages out the messages that will leave last. */
     void pageOut(long keepBytes) {
         if (heldBytes > keepBytes && pagedOut.count > 0) {
-            while (!published.isEmpty()) {
-                QueueEntry entry = published.take();
-                countHeld(-1, entry);
-                pageOut(entry);
-            }
+            pageOutPublished();
         }
         if (heldBytes > keepBytes) {
             List<QueueEntry> kept = new ArrayList<>();
@@ -242,6 +239,25 @@ final class PagedSequence {
                 }
             }
             kept.forEach(this::hold);
+        }
+    }
+
+    /**
+     * Pages out new messages at once if more is paged out in front of them than the queue may keep. They would not stay until their turn,
+     * and meanwhile the collector would copy them to the old generation.
+     */
+    void pageOutDistant() {
+        if (pagedOut.count > 0
+                && (long) pagedOut.count * Message.OVERHEAD_BYTES + pagedOut.bytes > storage.keepBytes()) {
+            pageOutPublished();
+        }
+    }
+
+    private void pageOutPublished() {
+        while (!published.isEmpty()) {
+            QueueEntry entry = published.take();
+            countHeld(-1, entry);
+            pageOut(entry);
         }
     }
 

@@ -108,7 +108,9 @@ final class PriorityBacklog implements Backlog {
 
     @Override
     public void append(QueueEntry entry) {
-        sequenceOf(entry.priority()).append(entry);
+        PagedSequence sequence = sequenceOf(entry.priority());
+        sequence.append(entry);
+        sequence.pageOutDistant();
     }
 
     @Override

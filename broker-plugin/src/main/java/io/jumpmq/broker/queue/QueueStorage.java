@@ -250,6 +250,11 @@ final class QueueStorage {
         persistent.add(group.persistentCount(), group.persistentBytes());
     }
 
+    /** See {@link QueueOutput#keepBytes}. */
+    long keepBytes() {
+        return output.keepBytes();
+    }
+
     /** See {@link QueueOutput#reserve}. */
     boolean reserve(long bytes, long outstandingBytes) {
         boolean isGranted = output.reserve(bytes, outstandingBytes);

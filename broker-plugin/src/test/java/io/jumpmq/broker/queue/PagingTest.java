@@ -245,7 +245,10 @@ class PagingTest {
                     }
                     expected.add(published++);
                 }
-                case 4 -> queue.pageOut(random.nextInt(60));
+                case 4 -> {
+                    output.keepBytes = random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(2_000);
+                    queue.pageOut(random.nextInt(60));
+                }
                 case 5 -> log.answerOne();
                 case 6, 7, 8 -> {
                     if (!queue.awaitsLoad(false, NOW)) {
@@ -297,6 +300,25 @@ class PagingTest {
         queue.purge();
         held.forEach(entry -> queue.acknowledge(entry, NOW));
         assertThat(log.kept).as("what the log still has").isEmpty();
+    }
+
+    @Test
+    void newMessagesStayInMemoryOnlyBehindAShortPagedOutStretch() {
+        output.keepBytes = 10L * Message.OVERHEAD_BYTES;
+        IntStream.range(0, 5).forEach(i -> queue.publish(message(i, false), null, NOW));
+        queue.pageOut(0);
+        IntStream.range(5, 20).forEach(i -> queue.publish(message(i, false), null, NOW));
+        assertThat(queue.statistics().heldMessages()).as("behind 5").isEqualTo(15);
+
+        queue.pageOut(0);
+        IntStream.range(20, 30).forEach(i -> queue.publish(message(i, false), null, NOW));
+        assertThat(queue.statistics().heldMessages()).as("behind 20").isZero();
+
+        queue.add(consumer(0), NOW);
+        log.answerAll();
+        assertThat(delivered)
+                .extracting(PagingTest::number)
+                .containsExactlyElementsOf(IntStream.range(0, 30).boxed().toList());
     }
 
     @Test
