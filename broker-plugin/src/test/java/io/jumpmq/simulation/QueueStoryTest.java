@@ -37,7 +37,10 @@ class QueueStoryTest {
         run(Seeds.from(1, 20));
     }
 
-    /** Stories in which read-ahead and paging out compete, and in which only urgent messages are recovered. */
+    /**
+     * In the first story, read-ahead competes with paging out, and an urgent message returns between a crash and a stop. In the second,
+     * only urgent messages are recovered.
+     */
     @ParameterizedTest
     @ValueSource(longs = {206, 218})
     void rareStoriesBehaveLikeTheModel(long seed) {

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.message.Message;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -247,8 +246,7 @@ final class PagedSequence {
      * and meanwhile the collector would copy them to the old generation.
      */
     void pageOutDistant() {
-        if (pagedOut.count > 0
-                && (long) pagedOut.count * Message.OVERHEAD_BYTES + pagedOut.bytes > storage.keepBytes()) {
+        if (pagedOut.count > 0 && pagedOut.footprint() > storage.keepBytes()) {
             pageOutPublished();
         }
     }

@@ -89,7 +89,7 @@ final class PriorityBacklog implements Backlog {
 
     @Override
     public long lagBytes() {
-        return (long) total.count * Message.OVERHEAD_BYTES + total.bytes;
+        return total.footprint();
     }
 
     @Override
@@ -272,8 +272,12 @@ final class PriorityBacklog implements Backlog {
             return hasUnacknowledged ? Long.MAX_VALUE : noteSeenByPriority(nextPosition);
         }
         PagedSequence urgent = byLevel[byLevel.length - 1];
-        boolean counts = urgent != null && (hasUnacknowledged || urgent.headPosition() <= uncountedReturn);
-        return Math.max(lowest.seen, urgent != null && counts ? urgent.seen : -1);
+        if (urgent == null) {
+            return lowest.seen;
+        } else if (hasUnacknowledged) {
+            return Math.max(lowest.seen, urgent.seen);
+        }
+        return Math.max(lowest.seen, urgent.headPosition() <= uncountedReturn ? uncountedReturn : -1);
     }
 
     private long noteSeenByPriority(long nextPosition) {
