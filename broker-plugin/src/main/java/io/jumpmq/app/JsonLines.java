@@ -3,9 +3,7 @@ package io.jumpmq.app;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.pattern.ThrowableProxyConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.encoder.EncoderBase;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
@@ -17,29 +15,12 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
 /** Log lines as RabbitMQ's JSON formatter has them: {@code time}, {@code level}, {@code msg}, {@code domain}. */
-final class JsonLines extends EncoderBase<ILoggingEvent> {
+final class JsonLines extends LogLines {
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern(
                     "uuuu-MM-dd HH:mm:ss.SSSSSSxxx", Locale.ROOT)
             .withZone(ZoneId.systemDefault());
 
     private final JsonFactory json = new JsonFactory();
-    private final ThrowableProxyConverter traces = new ThrowableProxyConverter();
-
-    @Override
-    public void start() {
-        traces.start();
-        super.start();
-    }
-
-    @Override
-    public byte[] headerBytes() {
-        return new byte[0];
-    }
-
-    @Override
-    public byte[] footerBytes() {
-        return new byte[0];
-    }
 
     @Override
     public byte[] encode(ILoggingEvent event) {
@@ -56,7 +37,7 @@ final class JsonLines extends EncoderBase<ILoggingEvent> {
             out.writeStringField("domain", event.getLoggerName());
             out.writeStringField("thread", event.getThreadName());
             if (event.getThrowableProxy() != null) {
-                out.writeStringField("exception", traces.convert(event));
+                out.writeStringField("exception", trace(event));
             }
             out.writeEndObject();
         } catch (IOException e) {

@@ -2,9 +2,7 @@ package io.jumpmq.app;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import ch.qos.logback.classic.pattern.ThrowableProxyConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.encoder.EncoderBase;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -12,32 +10,15 @@ import java.util.Locale;
 
 /**
  * The plain log format: local time, level, the last part of the logger's name, the message on one line, and any stack trace.
- * Every connection logs two lines, and a pattern layout made them a tenth of its cost.
+ * Every connection logs two lines, so this avoids the regular expressions that a pattern layout would need.
  */
-final class TextLines extends EncoderBase<ILoggingEvent> {
+final class TextLines extends LogLines {
     private static final DateTimeFormatter SECOND =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.", Locale.ROOT).withZone(ZoneId.systemDefault());
 
     private record Second(long sinceEpoch, String text) {}
 
-    private final ThrowableProxyConverter traces = new ThrowableProxyConverter();
     private volatile Second latest = new Second(Long.MIN_VALUE, "");
-
-    @Override
-    public void start() {
-        traces.start();
-        super.start();
-    }
-
-    @Override
-    public byte[] headerBytes() {
-        return new byte[0];
-    }
-
-    @Override
-    public byte[] footerBytes() {
-        return new byte[0];
-    }
 
     @Override
     public byte[] encode(ILoggingEvent event) {
@@ -51,11 +32,6 @@ final class TextLines extends EncoderBase<ILoggingEvent> {
         return time(event.getTimeStamp()) + " " + level + (level.length() < 5 ? "  " : " ")
                 + logger.substring(logger.lastIndexOf('.') + 1) + " "
                 + oneLine(String.valueOf(event.getFormattedMessage()));
-    }
-
-    /** The lines of an event's stack trace; empty if it has none. */
-    String trace(ILoggingEvent event) {
-        return traces.convert(event);
     }
 
     private String time(long millis) {
