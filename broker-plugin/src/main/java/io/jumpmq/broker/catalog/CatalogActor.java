@@ -9,7 +9,10 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -333,11 +336,19 @@ public final class CatalogActor implements CatalogLog.Machine {
      * Takes the log's answer to a proposal of this turn, from any thread. It holds the answer until the other loops have been handed
      * what the change means for them, so that a client that reads it finds the effect everywhere.
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // The action only hands the answer over.
     private <T> Consumer<T> afterApplying(Consumer<T> then) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        loop.atTurnEnd(() -> answer.thenAccept(given -> log.afterApplying(loop, () -> then.accept(given))));
-        return answer::complete;
+        AtomicReference<Runnable> answer = new AtomicReference<>();
+        AtomicInteger awaited = new AtomicInteger(2); // The answer and the end of this turn, in any order.
+        Runnable arrive = () -> {
+            if (awaited.decrementAndGet() == 0) {
+                log.afterApplying(loop, Objects.requireNonNull(answer.get()));
+            }
+        };
+        loop.atTurnEnd(arrive);
+        return given -> {
+            answer.set(() -> then.accept(given));
+            arrive.run();
+        };
     }
 
     private static String shown(Object commands) {

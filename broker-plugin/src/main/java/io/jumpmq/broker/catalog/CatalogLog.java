@@ -186,7 +186,7 @@ public interface CatalogLog {
     }
 
     /**
-     * Waits until all live nodes have made the changes that this one has, or too long. On the catalog's loop.
+     * Waits until all live nodes have made the changes that this one has, or too long. Called from {@link #afterApplying}.
      *
      * @param behind told once, by any thread: the names of those that have not; empty: there is none
      */
@@ -195,9 +195,10 @@ public interface CatalogLog {
     }
 
     /**
-     * Gives the other reachable nodes a short time to apply the changes that this node has applied. On the catalog's loop.
+     * Gives the other reachable nodes a short time to apply the changes that this node has applied. Called from
+     * {@link #afterApplying}.
      *
-     * @param then run once, on the catalog's loop, when they have or the time is over
+     * @param then run once, when they have or the time is over
      */
     default void awaitPropagation(Runnable then) {
         then.run();
