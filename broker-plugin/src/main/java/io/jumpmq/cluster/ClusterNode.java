@@ -381,8 +381,7 @@ public final class ClusterNode {
 
     private void applied(long index) {
         ClusterRecord cluster = log.catalog().cluster();
-        if (!peers.isClosed()
-                && cluster.members().size() != status.view().members().size()) {
+        if (!peers.isClosed() && cluster.size() != status.view().members().size()) {
             others(cluster).forEach(peers::follow);
             status.updateView();
         }

@@ -26,9 +26,9 @@ public record Mechanisms(
     /** Those for a client. */
     List<Mechanism> offeredTo(Peer peer) {
         List<Mechanism> usable = new ArrayList<>(offered);
+        // With TLS, EXTERNAL is offered even without a certificate, so that a refusal can say why.
         if (!peer.isSecured()) {
-            usable.remove(
-                    Mechanism.EXTERNAL); // With TLS it is offered even without a certificate, so a refusal can say why.
+            usable.remove(Mechanism.EXTERNAL);
         }
         if (anonymous == null) {
             usable.remove(Mechanism.ANONYMOUS);

@@ -21,7 +21,6 @@ import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.QueueStat;
 import io.jumpmq.broker.queue.Remainder;
 import io.jumpmq.broker.queue.Resumed;
@@ -99,11 +98,10 @@ final class LocalQueue implements QueueLeader {
 
     /**
      * Starts a queue without replicas, on the catalog's loop and before other threads can reach it. Its own loop is woken only if there
-     * are messages to recover or a clock to start.
+     * are messages to recover, a deadline to set, or an elastic queue's rates to measure.
      */
     void startAlone(Recovered recovered) {
-        QueueSettings settings = queue.settings();
-        if (Recovered.NOTHING.equals(recovered) && settings.expiresMillis().isEmpty() && settings.elastic() == null) {
+        if (Recovered.NOTHING.equals(recovered) && core.nextDeadline() == Long.MAX_VALUE && !queue.isElastic()) {
             isStarted = true;
             resumptions.start(0);
             mailbox.openUnused();
