@@ -126,10 +126,9 @@ final class RunningBroker implements AutoCloseable {
         try (StartReport report = new StartReport()) {
             report.at("loading plugins");
             Plugins plugins = Plugins.load(settings.pluginsDirectory);
-            report.at(
-                    settings.dataDirectory == null
-                            ? "starting the event loops"
-                            : "opening the data directory " + settings.dataDirectory);
+            if (settings.dataDirectory != null) {
+                report.at("opening the data directory " + settings.dataDirectory);
+            }
             CompletableFuture<Throwable> defect = new CompletableFuture<>();
             RunningBroker broker = recover(settings, plugins, listening, guard, defect, report);
             try {
@@ -193,6 +192,7 @@ final class RunningBroker implements AutoCloseable {
             CompletableFuture<Throwable> defect,
             StartReport report)
             throws IOException {
+        report.at("starting the event loops");
         SteadyClock clock = settings.clock.get();
         EventLoops loops = new EventLoops(settings.threads, clock, failure -> {
             if (failure instanceof VirtualMachineError) {
