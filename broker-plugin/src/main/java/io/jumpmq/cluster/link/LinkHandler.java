@@ -146,7 +146,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         loss = cause instanceof DecoderException && cause.getCause() instanceof SSLException tls
                 ? new LinkException(Refusal.TLS_FAILED, "TLS handshake failed: " + tls.getMessage())
-                : new LinkException(Refusal.OTHER, String.valueOf(cause.getMessage()));
+                : new LinkException(Refusal.OTHER, NettyLinks.reasonOf(cause));
         ctx.close();
     }
 

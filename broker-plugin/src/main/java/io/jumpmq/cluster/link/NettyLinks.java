@@ -16,6 +16,7 @@ import io.netty.channel.WriteBufferWaterMark;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.UnresolvedAddressException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -228,13 +229,18 @@ public final class NettyLinks implements Links, AutoCloseable {
         caller.closed(reason);
     }
 
-    private static String reasonOf(Throwable failure) {
+    /** Why a socket failed, for the log. */
+    static String reasonOf(Throwable failure) {
         if (failure instanceof UnresolvedAddressException) {
             return "unknown host";
         } else if (failure instanceof ConnectTimeoutException) {
             return "connection timed out after " + CONNECT_MILLIS + " ms";
+        } else if (failure instanceof ConnectException) {
+            return "connection refused";
+        } else if (failure instanceof ClosedChannelException) {
+            return "connection closed";
         }
-        return failure instanceof ConnectException ? "connection refused" : String.valueOf(failure.getMessage());
+        return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
     }
 
     /** Whether others refuse this process now because another one is alive with its identity. It may have gone without their having noticed. */

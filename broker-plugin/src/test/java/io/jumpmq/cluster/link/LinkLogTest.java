@@ -2,12 +2,22 @@ package io.jumpmq.cluster.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import org.junit.jupiter.api.Test;
 
 class LinkLogTest {
     private final LinkException refused = new LinkException(Refusal.WRONG_SECRET, "wrong secret");
 
     private final LinkLog log = new LinkLog();
+
+    @Test
+    void aSocketFailureHasAReasonEvenWithoutAMessage() {
+        assertThat(NettyLinks.reasonOf(new ClosedChannelException())).isEqualTo("connection closed");
+        assertThat(NettyLinks.reasonOf(new EOFException())).isEqualTo("java.io.EOFException");
+        assertThat(NettyLinks.reasonOf(new IOException("Broken pipe"))).isEqualTo("Broken pipe");
+    }
 
     @Test
     void whatStaysIsToldOnceInTenMinutes() {
