@@ -1,6 +1,7 @@
 package io.jumpmq.session;
 
 import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.security.Authenticator;
@@ -26,4 +27,9 @@ public record ConnectionContext(
         ConnectionSettings settings,
         FieldTable serverProperties,
         ConnectionOutput output,
-        ConnectionListener listener) {}
+        ConnectionListener listener) {
+    /** How long a consumer of this queue may take to acknowledge a delivery; 0: no limit. */
+    public long consumerTimeoutMillis(QueueRecord queue) {
+        return queue.settings().consumerTimeoutMillis().orElse(settings.consumerTimeoutMillis());
+    }
+}

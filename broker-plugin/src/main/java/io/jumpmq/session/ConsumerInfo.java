@@ -6,6 +6,7 @@ import io.jumpmq.value.FieldTable;
 /**
  * A consumer, for operators.
  *
+ * @param timeoutMillis how long it may take to acknowledge a delivery; 0: no limit
  * @param active whether it gets messages now, and does not wait for a single active consumer to leave
  */
 public record ConsumerInfo(
@@ -14,5 +15,6 @@ public record ConsumerInfo(
         boolean noAck,
         boolean exclusive,
         int prefetch,
+        long timeoutMillis,
         boolean active,
         FieldTable arguments) {}

@@ -266,6 +266,13 @@ public final class MessageQueue {
         }
     }
 
+    /** See {@link QueuePort#setPrefetch}. */
+    public void setPrefetch(QueueConsumer consumer, int prefetch, long nowMillis) {
+        consumer.prefetch = prefetch;
+        consumers.resume(consumer);
+        deliveries.deliverReady(nowMillis);
+    }
+
     // Resumption. These calls deliver nothing, so that several take effect together; a tick must follow them.
 
     /** As {@link #add}. */
@@ -279,8 +286,8 @@ public final class MessageQueue {
     }
 
     /** Serves a {@linkplain QueueConsumer#suspend suspended} consumer through another endpoint. It keeps its place. */
-    public void reattach(QueueConsumer consumer, ConsumerEndpoint endpoint, boolean needsCredit) {
-        consumer.reattach(endpoint, needsCredit);
+    public void reattach(QueueConsumer consumer, ConsumerEndpoint endpoint, Subscription terms) {
+        consumer.reattach(endpoint, terms);
         consumers.resume(consumer);
     }
 

@@ -19,10 +19,10 @@ public final class QueueConsumer {
     private final String tag;
     private final boolean noAck;
     private final boolean exclusive;
-    private final int prefetch;
     private final int priority;
     private final MemberOptions options;
 
+    int prefetch;
     boolean needsCredit;
 
     /** Delivered and not yet acknowledged or returned. */
@@ -119,9 +119,10 @@ public final class QueueConsumer {
     }
 
     /** Starts anew behind another endpoint, with a full window and without credit. */
-    void reattach(ConsumerEndpoint newEndpoint, boolean newNeedsCredit) {
+    void reattach(ConsumerEndpoint newEndpoint, Subscription terms) {
         endpoint = newEndpoint;
-        needsCredit = newNeedsCredit;
+        prefetch = terms.prefetch();
+        needsCredit = terms.needsCredit();
         windowBytes = QueuePort.WINDOW_BYTES;
         credit = 0;
         wantsCredit = false;

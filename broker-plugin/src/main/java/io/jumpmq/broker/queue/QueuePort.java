@@ -69,6 +69,9 @@ public interface QueuePort {
     /** Has a consumer served by credit only, or by none. Answered with {@link Subscriber#creditRequired}. */
     void requireCredit(Loop from, long consumer, boolean required);
 
+    /** Changes a consumer's {@linkplain Subscription#prefetch prefetch limit}. It keeps the deliveries that it holds. */
+    void setPrefetch(Loop from, long consumer, int prefetch);
+
     /** So much of what was delivered to a consumer has been written to its socket: as much more may come. */
     void written(Loop from, long consumer, int bytes);
 

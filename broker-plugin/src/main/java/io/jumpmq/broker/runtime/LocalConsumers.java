@@ -66,7 +66,7 @@ final class LocalConsumers {
             return Resumed.REFUSED;
         }
         LocalConsumer successor = old.successor(from, resumed.subscriber());
-        core.reattach(old.consumer(), successor, resumed.terms().needsCredit());
+        core.reattach(old.consumer(), successor, resumed.terms());
         return register(successor);
     }
 

@@ -327,6 +327,11 @@ final class LocalQueue implements QueueLeader {
     }
 
     @Override
+    public void setPrefetch(Loop from, long consumer, int prefetch) {
+        sendTo(from, consumer, known -> core.setPrefetch(known.consumer(), prefetch, loop.nowMillis()));
+    }
+
+    @Override
     public void written(Loop from, long consumer, int bytes) {
         sendTo(from, consumer, known -> core.written(known.consumer(), bytes, loop.nowMillis()));
     }

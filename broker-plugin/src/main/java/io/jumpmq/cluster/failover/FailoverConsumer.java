@@ -35,6 +35,7 @@ final class FailoverConsumer {
     private boolean isAccepted;
     private boolean isLeaving;
     private long servedEpoch = -1;
+    private int prefetch;
 
     /** What the session has asked for last. */
     private boolean needsCredit;
@@ -57,6 +58,7 @@ final class FailoverConsumer {
                 : terms.member().withToken(token());
         this.subscriber = subscriber;
         this.subscribedMillis = owner.loop.wallMillis();
+        this.prefetch = terms.prefetch();
         this.needsCredit = terms.needsCredit();
         this.usesCredit = terms.needsCredit();
     }
@@ -103,6 +105,14 @@ final class FailoverConsumer {
         }
     }
 
+    void setPrefetch(int newPrefetch) {
+        prefetch = newPrefetch;
+        Binding bound = serving();
+        if (bound != null) {
+            bound.updatePrefetch();
+        }
+    }
+
     /** A leader gets back no more of its window than it has used. */
     void written(int bytes) {
         Binding bound = serving();
@@ -137,6 +147,7 @@ final class FailoverConsumer {
             return;
         }
         bound.isStarted = true;
+        bound.updatePrefetch();
         if (usesCredit != needsCredit) {
             leader.port.requireCredit(owner.loop, bound.number, needsCredit);
         }
@@ -165,7 +176,7 @@ final class FailoverConsumer {
 
     private Subscription terms(boolean withCredit) {
         return new Subscription(
-                terms.tag(), terms.noAck(), terms.exclusive(), terms.prefetch(), withCredit, terms.priority(), member);
+                terms.tag(), terms.noAck(), terms.exclusive(), prefetch, withCredit, terms.priority(), member);
     }
 
     // The end.
@@ -197,8 +208,18 @@ final class FailoverConsumer {
         /** Delivered by this leader, and not returned to it as written. */
         int windowBytes;
 
+        /** The limit that this leader has received. */
+        private int sentPrefetch = prefetch;
+
         Binding(Attachment leader) {
             this.leader = leader;
+        }
+
+        void updatePrefetch() {
+            if (sentPrefetch != prefetch) {
+                sentPrefetch = prefetch;
+                leader.port.setPrefetch(owner.loop, number, prefetch);
+            }
         }
 
         @Override

@@ -248,6 +248,14 @@ public final class FailoverQueue implements QueuePort {
     }
 
     @Override
+    public void setPrefetch(Loop from, long consumer, int prefetch) {
+        FailoverConsumer known = on(from).consumers.get(consumer);
+        if (known != null) {
+            known.setPrefetch(prefetch);
+        }
+    }
+
+    @Override
     public void written(Loop from, long consumer, int bytes) {
         FailoverConsumer known = on(from).consumers.get(consumer);
         if (known != null) {

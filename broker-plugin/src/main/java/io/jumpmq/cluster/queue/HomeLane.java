@@ -239,6 +239,16 @@ final class HomeLane implements LaneHandler {
         outbox.end();
     }
 
+    /** A home before version 4 keeps the limit that the consumer subscribed with. */
+    void setPrefetch(long queue, long consumer, int prefetch) {
+        if (homeVersion >= 4) {
+            ByteBuf out = begin(Order.SET_PREFETCH, queue);
+            out.writeLong(consumer);
+            out.writeInt(prefetch);
+            outbox.end();
+        }
+    }
+
     void written(long queue, long consumer, int bytes) {
         ByteBuf out = begin(Order.WRITTEN, queue);
         out.writeLong(consumer);

@@ -164,6 +164,14 @@ final class HostedDeliveries {
         }
     }
 
+    void setPrefetch(ByteBuf in) {
+        HostedConsumer consumer = consumers.get(in.readLong());
+        int prefetch = in.readInt();
+        if (consumer != null) {
+            consumer.queue().setPrefetch(loop, consumer.queuesNumber(), prefetch);
+        }
+    }
+
     void written(ByteBuf in) {
         HostedConsumer consumer = consumers.get(in.readLong());
         int bytes = in.readInt();

@@ -25,9 +25,9 @@ record Numbers<E extends Enum<E>>(List<E> values) {
 
     /**
      * Version 2 adds {@link Order#INTERRUPT}, {@link Order#DELETE} and {@link Settlement#DEFER}; version 3 adds {@link Order#RESUME} and
-     * the orders after it.
+     * the orders up to {@link Order#AWAIT_CAPACITY}; version 4 adds {@link Order#SET_PREFETCH}.
      */
-    static final int PROTOCOL = 3;
+    static final int PROTOCOL = 4;
 
     // The first byte of an answer.
     static final int UNREACHABLE = 0;
@@ -60,7 +60,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.CHECKPOINT,
             Order.WATCH,
             Order.UNWATCH,
-            Order.AWAIT_CAPACITY));
+            Order.AWAIT_CAPACITY,
+            Order.SET_PREFETCH));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.HAVE,

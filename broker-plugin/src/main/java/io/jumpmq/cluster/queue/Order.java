@@ -33,5 +33,7 @@ enum Order {
     /** As {@link #FIGURES}, now and after each change, until {@link #UNWATCH}. */
     WATCH,
     UNWATCH,
-    AWAIT_CAPACITY
+    AWAIT_CAPACITY,
+    /** Since version 4. */
+    SET_PREFETCH
 }

@@ -231,6 +231,7 @@ final class QueueHost implements LaneHandler {
             case SUBSCRIBE -> deliveries.subscribe(queue(id), in);
             case CREDIT -> deliveries.credit(in);
             case REQUIRE_CREDIT -> deliveries.requireCredit(in);
+            case SET_PREFETCH -> deliveries.setPrefetch(in);
             case WRITTEN -> deliveries.written(in);
             case UNSUBSCRIBE -> deliveries.unsubscribe(in);
             case CLOSE -> deliveries.close(queue(id), ConsumerExit.LEFT, in);

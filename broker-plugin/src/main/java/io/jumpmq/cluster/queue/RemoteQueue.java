@@ -195,6 +195,14 @@ final class RemoteQueue implements LeaderPort {
     }
 
     @Override
+    public void setPrefetch(Loop from, long consumer, int prefetch) {
+        HomeLane lane = home.lane(from);
+        if (lane != null) {
+            lane.setPrefetch(id, consumer, prefetch);
+        }
+    }
+
+    @Override
     public void written(Loop from, long consumer, int bytes) {
         HomeLane lane = home.lane(from);
         if (lane != null) {

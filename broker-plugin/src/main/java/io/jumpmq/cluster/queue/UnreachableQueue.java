@@ -100,6 +100,9 @@ final class UnreachableQueue implements LeaderPort {
     public void requireCredit(Loop from, long consumer, boolean required) {}
 
     @Override
+    public void setPrefetch(Loop from, long consumer, int prefetch) {}
+
+    @Override
     public void written(Loop from, long consumer, int bytes) {}
 
     @Override

@@ -35,9 +35,7 @@ final class AcknowledgementTimeouts {
     }
 
     private long timeoutMillis(QueueRecord queue) {
-        return queue.settings()
-                .consumerTimeoutMillis()
-                .orElse(connection.context().settings().consumerTimeoutMillis());
+        return connection.context().consumerTimeoutMillis(queue);
     }
 
     /** Looks if it is time to; now and then for all, as a policy may have changed. */

@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.value.FieldTable;
 
@@ -33,6 +34,8 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     private final Receiver<Cancellation> cancellations;
     private final Receiver<ChannelConsumer> creditWanted;
     private final Receiver<Integer> returns;
+
+    private int prefetch;
 
     /** Given to the queue, and neither used by a delivery nor returned. */
     private int credit;
@@ -69,6 +72,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         this.terms = terms;
         this.tag = terms.tag().getBytes(UTF_8);
         this.arguments = arguments;
+        this.prefetch = terms.prefetch();
         this.needsCredit = terms.needsCredit();
         this.outcomes = outcomes;
         this.deliveries = channel.guarded(delivery -> consuming.onDelivery(this, delivery));
@@ -116,6 +120,11 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         return needsCredit;
     }
 
+    void setPrefetch(int newPrefetch) {
+        prefetch = newPrefetch;
+        queue.setPrefetch(loop, number, prefetch);
+    }
+
     /** Has the queue need credit, or no longer. What it delivered before that is still on its way. */
     void limit(boolean limited) {
         queue.requireCredit(loop, number, limited);
@@ -136,13 +145,14 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     }
 
     /** For operators. */
-    ConsumerInfo describe() {
+    ConsumerInfo describe(ConnectionContext context) {
         return new ConsumerInfo(
                 queueRecord,
                 terms.tag(),
                 terms.noAck(),
                 terms.exclusive(),
-                terms.prefetch(),
+                prefetch,
+                context.consumerTimeoutMillis(queueRecord),
                 queue.serves(number),
                 arguments);
     }

@@ -89,7 +89,9 @@ final class ChannelConsuming {
     }
 
     List<ConsumerInfo> describe() {
-        return consumers.values().stream().map(ChannelConsumer::describe).toList();
+        return consumers.values().stream()
+                .map(consumer -> consumer.describe(connection.context()))
+                .toList();
     }
 
     // Consumers come and go.
@@ -215,6 +217,9 @@ final class ChannelConsuming {
         }
         if (!qos.global()) {
             consumerPrefetch = qos.prefetchCount();
+            if (connection.client().expectsImmediateQos()) {
+                consumers.values().forEach(consumer -> consumer.setPrefetch(consumerPrefetch));
+            }
         }
         limit(qos.global() ? qos.prefetchCount() : 0); // As in RabbitMQ, the other kind of bound ends this one.
         channel.send(new Method.BasicQosOk());

@@ -33,6 +33,15 @@ sealed interface Handshake extends ConnectionState {
             return properties.undecoded(); // What others decode is not kept here.
         }
 
+        /**
+         * Whether it expects basic.qos without the global flag to apply to running consumers, as the specification says.
+         * Celery's libraries assume that of every server whose product name is not RabbitMQ. Other clients expect
+         * RabbitMQ's rule: the limit applies only to later consumers.
+         */
+        boolean expectsImmediateQos() {
+            return "py-amqp".equals(String.valueOf(properties().get("product")));
+        }
+
         boolean wants(String capability) {
             return properties().get("capabilities") instanceof FieldTable capabilities
                     && Boolean.TRUE.equals(capabilities.get(capability));

@@ -387,9 +387,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     /** A consumer that has not settled its oldest delivery in time loses its link, and others get what it had. */
     @Override
     public void onTick(long nowMillis) {
-        long timeout = record.settings()
-                .consumerTimeoutMillis()
-                .orElse(session.connection().context().settings().consumerTimeoutMillis());
+        long timeout = session.connection().context().consumerTimeoutMillis(record);
         if (timeout > 0
                 && link.head() != null
                 && link.head().getContext() instanceof Unsettled oldest
@@ -447,6 +445,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 presettled,
                 terms.exclusive(),
                 terms.prefetch(),
+                session.connection().context().consumerTimeoutMillis(record),
                 queue.serves(number),
                 FieldTable.EMPTY);
     }

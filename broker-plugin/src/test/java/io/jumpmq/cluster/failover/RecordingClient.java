@@ -29,10 +29,14 @@ final class RecordingClient implements SimulatedClient.Listener {
     private long published;
 
     RecordingClient(ThreeBrokers cluster, int index) {
+        this(cluster, index, FieldTable.EMPTY);
+    }
+
+    RecordingClient(ThreeBrokers cluster, int index, FieldTable clientProperties) {
         SimulatedNode node = cluster.node(index);
         long id = IDS.incrementAndGet();
         this.cluster = cluster;
-        this.peer = new SimulatedClient(node, id, node.loops().get(0), this);
+        this.peer = new SimulatedClient(node, id, node.loops().get(0), this, clientProperties);
         cluster.listen(peer::listen);
         call(new Method.ChannelOpen(), Method.ChannelOpenOk.class);
     }
