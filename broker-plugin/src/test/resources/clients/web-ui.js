@@ -339,6 +339,8 @@ const scenarios = {
     await page.locator('.facts div', {hasText: /^Messages–$/}).waitFor();
     await window.visit('queues', '/', 'orders.region-europe.2');
     await banner('Under-replicated. 2 of 3 requested replicas');
+    await banner('Majority in one zone. This queue is down if zone <b>a fails.');
+    await page.getByRole('table', {name: 'Replicas'}).locator('tr', {hasText: /^n3.*<b>a$/}).waitFor();
     await page.getByRole('table', {name: 'Replicas'}).locator('tr', {hasText: /^n3followerunreachable/}).waitFor();
     await page.screenshot({path: path.join(shots, 'queue-replicas-1280.png'), fullPage: true});
 

@@ -164,6 +164,7 @@ final class ClusterMembership implements Membership {
             node.share(broker);
             node.watch(RouterHost.withLeased(connections, () -> routers));
             node.controller().growQueues(settings.replication().reconciles());
+            node.controller().tag(settings.replication().tags());
             node.controller().drainWhile(() -> closed || isDrained.getAsBoolean());
         });
         ClusterFormation formation = new ClusterFormation(settings, node, report, givenUp);

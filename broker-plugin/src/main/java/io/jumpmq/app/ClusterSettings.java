@@ -1,6 +1,7 @@
 package io.jumpmq.app;
 
 import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.NodeTags;
 import io.jumpmq.cluster.ClusterTimeouts;
 import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.config.Address;
@@ -50,8 +51,9 @@ record ClusterSettings(
      * @param groupSize the replicas of a new queue whose arguments give no number
      * @param reconciles whether queues with too few replicas get more
      * @param catchUpBytesPerSecond the limit for copying to replicas that are out of sync
+     * @param tags what places replicas in zones
      */
-    record Replication(int groupSize, boolean reconciles, long catchUpBytesPerSecond) {}
+    record Replication(int groupSize, boolean reconciles, long catchUpBytesPerSecond, NodeTags tags) {}
 
     private static final int DEFAULT_PORT = 25_672;
     private static final String LOCALHOST = "localhost";
@@ -99,7 +101,12 @@ record ClusterSettings(
         ClusterSecret secret = usesTls && !secrets.isSet()
                 ? null
                 : attempt(problems, () -> secrets.read(discovery).orElseThrow(() -> noProof(settings)));
-        if (discovery == null || !problems.isEmpty()) {
+        NodeTags tags = attempt(
+                problems,
+                () -> NodeTags.of(
+                        settings.members(ClusterOptions.NODE_TAGS),
+                        settings.find(ClusterOptions.PLACEMENT_TAG).orElse("")));
+        if (discovery == null || tags == null || !problems.isEmpty()) {
             throw new IllegalArgumentException(String.join("\n", problems));
         }
         return new ClusterSettings(
@@ -121,7 +128,8 @@ record ClusterSettings(
                 new Replication(
                         settings.get(ClusterOptions.GROUP_SIZE),
                         settings.get(ClusterOptions.RECONCILIATION),
-                        settings.get(ClusterOptions.CATCH_UP_RATE)));
+                        settings.get(ClusterOptions.CATCH_UP_RATE),
+                        tags));
     }
 
     /** Returns null, and adds the problem, if this part of the settings is refused. */

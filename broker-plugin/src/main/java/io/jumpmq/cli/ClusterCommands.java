@@ -199,10 +199,16 @@ final class ClusterCommands {
                 .append('\n');
         rows.forEach(row -> text.append(line(row, rows)));
         text.append(votingNote("\n", status));
+        status.path("nodes").forEach(node -> text.append(tags(node)));
         status.path("links").forEach(link -> text.append(link(link)));
         status.path("moves").forEach(move -> text.append(move(move)));
         alarms.forEach(alarm -> text.append("\n! ").append(alarm));
         return text.toString().stripTrailing() + "\n";
+    }
+
+    private static String tags(JsonNode node) {
+        JsonNode tags = node.path("node_tags");
+        return tags.isEmpty() ? "" : "\nTags of " + node.path("name").asText() + ": " + tags;
     }
 
     /** Nothing, of one that has nothing to tell. */

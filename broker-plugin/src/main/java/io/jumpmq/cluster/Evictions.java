@@ -1,21 +1,22 @@
 package io.jumpmq.cluster;
 
+import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.NodeId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the exclusive queues of a node that stays unreachable, so that their names and their share of each ring become free. {@link
- * LocalOwners} is the other side, on the node itself. On the catalog's loop.
+ * Deletes the exclusive and temporary queues of a node that stays unreachable, so that their names and their share of
+ * each ring become free. {@link LocalOwners} is the other side, on the node itself. On the catalog's loop.
  *
  * <p>Every node measures how long each member has been unreachable, so a new leader continues the count; only the leader evicts. Time
  * counts only while this node runs and reaches a majority: its own stall or partition says nothing about the others.
@@ -74,23 +75,34 @@ final class Evictions {
         absent.forEach(node -> unreachableMillis.compute(node, (unused, millis) -> millis == null ? 0 : millis + step));
     }
 
-    /** Each command names a connection, so one that commits late spares the connections that were opened since. */
+    /** Each command names a connection or a queue, so one that commits late spares those that were created since. */
     private void evict(Member member) {
-        List<ConnectionId> owners = log.catalog().ownersOn(member.id()).stream()
-                .limit(MAX_IN_FLIGHT)
-                .toList();
-        if (owners.isEmpty()) {
+        Catalog catalog = log.catalog();
+        propose(
+                member,
+                "the exclusive queues of {} of its connections",
+                catalog.ownersOn(member.id()).stream().map(Command.EvictConnection::new));
+        if (catalog.cluster().version() >= ClusterRecord.QUEUE_EVICTION) {
+            propose(
+                    member,
+                    "{} of its transient queues that are auto-delete or expiring",
+                    catalog.replicas().temporaryOn(member.id()).stream()
+                            .map(queue ->
+                                    new Command.EvictQueue(queue.vhost(), queue.name(), queue.id(), member.id())));
+        }
+    }
+
+    private void propose(Member member, String what, Stream<Command> evictions) {
+        List<Command> batch = evictions.limit(MAX_IN_FLIGHT).toList();
+        if (batch.isEmpty()) {
             return;
         }
         LOG.warn(
-                "Node '{}' has been unreachable for {} ms (cluster.exclusive_queue_timeout): deleting the exclusive queues of {}"
-                        + " of its connections",
+                "Node '{}' has been unreachable for {} ms (cluster.exclusive_queue_timeout): deleting " + what,
                 member.name(),
                 unreachableMillis.get(member.id()),
-                owners.size());
-        inFlight += owners.size();
-        for (ConnectionId owner : owners) {
-            log.propose(new Command.EvictConnection(owner), false, outcome -> inFlight--);
-        }
+                batch.size());
+        inFlight += batch.size();
+        batch.forEach(eviction -> log.propose(eviction, false, outcome -> inFlight--));
     }
 }

@@ -64,7 +64,8 @@ public final class ClusterOptions {
             Kind.timeout(),
             20_000,
             "How long, in milliseconds, a node may be unreachable before the majority deletes its"
-                    + " exclusive queues, which frees their names and their share of each ring. If the node was only"
+                    + " exclusive queues and its transient queues that are auto-delete or expiring,"
+                    + " which frees their names and their share of each ring. If the node was only"
                     + " partitioned, it closes the owning connections with reply code 320 when it rejoins. 0 or"
                     + " infinity disables this. The cluster leader's value applies, so set it on all nodes.");
 
@@ -74,6 +75,21 @@ public final class ClusterOptions {
             3,
             "How many replicas a quorum queue declared through this node gets, unless x-quorum-initial-group-size gives"
                     + " a number. A queue has at most one replica per node.");
+
+    public static final Option<String> NODE_TAGS = new Option<>(
+            "node_tags.*",
+            Kind.textOrEmpty("any text"),
+            null,
+            "Labels of this cluster node, such as node_tags.az = eu-1a. At most 64, with names and values of up to 255"
+                    + " bytes. An empty value counts as no tag.");
+
+    public static final Option<String> PLACEMENT_TAG = new Option<>(
+            "quorum_queue.member_placement_tag",
+            Kind.text("the name of a node tag"),
+            null,
+            "The node tag that names a node's zone, such as az. The replicas of a quorum queue spread over its values."
+                    + " x-member-placement-tag and the policy key member-placement-tag override this. The value on a"
+                    + " queue's leader applies, so set it on all nodes.");
 
     public static final Option<Boolean> RECONCILIATION = new Option<>(
             "quorum_queue.continuous_membership_reconciliation.enabled",
@@ -206,6 +222,8 @@ public final class ClusterOptions {
                 PROPAGATION_TIMEOUT,
                 EXCLUSIVE_QUEUE_TIMEOUT,
                 GROUP_SIZE,
+                NODE_TAGS,
+                PLACEMENT_TAG,
                 RECONCILIATION,
                 CATCH_UP_RATE,
                 LEADER_LOCATOR,

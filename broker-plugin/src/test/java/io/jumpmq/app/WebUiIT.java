@@ -106,7 +106,15 @@ class WebUiIT {
         List<JumpMq> nodes = EmbeddedCluster.start(
                 3,
                 folder,
-                Map.of("cluster.secret_file", folder.resolve("secret").toString(), "cluster.await", "all"));
+                Map.of(
+                        "cluster.secret_file",
+                        folder.resolve("secret").toString(),
+                        "cluster.await",
+                        "all",
+                        "node_tags.az",
+                        "<b>a",
+                        "quorum_queue.member_placement_tag",
+                        "az"));
         try {
             for (int i = 1; i <= 3; i++) {
                 try (Connection connection = connect(nodes.get(i - 1))) {

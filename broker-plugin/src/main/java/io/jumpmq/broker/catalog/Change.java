@@ -318,6 +318,14 @@ public sealed interface Change {
         }
     }
 
+    /** Replaces a member's tags. */
+    record NodeTagged(NodeId node, NodeTags tags) implements Change {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.nodeTagged(this);
+        }
+    }
+
     /** The majority has deleted this connection's exclusive queues. The catalog remembers that until its node has closed it. */
     record ConnectionEvicted(ConnectionId connection) implements Shrinking {
         @Override
@@ -539,6 +547,8 @@ public sealed interface Change {
         R globalParameterCleared(GlobalParameterCleared change);
 
         R nodeStarted(NodeStarted change);
+
+        R nodeTagged(NodeTagged change);
 
         R connectionEvicted(ConnectionEvicted change);
 

@@ -211,6 +211,12 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
+    public Boolean nodeTagged(Change.NodeTagged tagged) {
+        catalog.cluster().put(tagged);
+        return false;
+    }
+
+    @Override
     public Boolean connectionEvicted(Change.ConnectionEvicted evicted) {
         catalog.cluster().evict(evicted.connection());
         return false;

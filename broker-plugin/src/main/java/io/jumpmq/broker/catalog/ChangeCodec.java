@@ -113,6 +113,7 @@ public final class ChangeCodec {
             .add(42, Change.AvailabilityChanged.class)
             .add(43, Change.MemberWeightsSet.class)
             .add(44, Change.LeaderElected.class)
+            .add(45, Change.NodeTagged.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));
 
     private ChangeCodec() {}

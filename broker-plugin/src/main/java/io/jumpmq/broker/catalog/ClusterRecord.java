@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,10 +38,17 @@ public final class ClusterRecord {
     /** From this version on, quorum queues have a {@link ReplicaSet}, and queues move by replication. */
     public static final int REPLICATION = 4;
 
+    /** From this version on, {@linkplain QueueRecord#isTemporary temporary queues} are evicted. */
+    public static final int QUEUE_EVICTION = 5;
+
+    /** From this version on, members have {@link NodeTags}, and replicas spread over {@link Zones}. */
+    public static final int ZONES = 5;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 
     private final Map<NodeId, Change.MemberPut> members = new ConcurrentHashMap<>();
+    private final Map<NodeId, NodeTags> tags = new ConcurrentSkipListMap<>(NodeAvailability.BY_ID);
     private final Map<Incarnation, RequestWindow> windows = new TreeMap<>(IN_ORDER);
     private final Map<Incarnation, Set<ConnectionId>> evicted = new TreeMap<>(IN_ORDER);
     private volatile Change.@Nullable ClusterFounded founded;
@@ -80,6 +88,11 @@ public final class ClusterRecord {
     public int versionOf(NodeId node) {
         Change.MemberPut put = members.get(node);
         return put == null ? 0 : put.catalogVersion();
+    }
+
+    /** The tags that a member has reported; none before {@link #ZONES}. */
+    public NodeTags tagsOf(NodeId node) {
+        return tags.getOrDefault(node, NodeTags.NONE);
     }
 
     /** Whether a node belonged to the cluster, and does no more: it has left, or was forgotten. */
@@ -187,6 +200,12 @@ public final class ClusterRecord {
                 Math.min(ceiling, versionsWithout(node).min().orElse(version)));
     }
 
+    List<Change> tag(NodeId node, NodeTags reported) {
+        requireFounded();
+        requireMember(node);
+        return reported.equals(tagsOf(node)) ? List.of() : List.of(new Change.NodeTagged(node, reported));
+    }
+
     private IntStream versionsWithout(NodeId node) {
         return members.values().stream()
                 .filter(one -> !one.member().id().equals(node))
@@ -202,11 +221,13 @@ public final class ClusterRecord {
      * Checks that all members can read a command and carry it out. Before replication begins, a move is still decided by the old rules,
      * but only older nodes propose one.
      *
-     * @throws AmqpException PRECONDITION_FAILED if it needs replication, and that has not begun
+     * @throws AmqpException PRECONDITION_FAILED if it needs replication or zones, and those have not begun
      */
     public void requireProposable(Command command) {
         if (command instanceof Command.OfReplicas || command instanceof Command.MoveQueue) {
             requireReplication();
+        } else if (command instanceof Command.SetPolicy set) {
+            PlacementTag.requireProposable(set.policy(), this);
         }
     }
 
@@ -243,6 +264,10 @@ public final class ClusterRecord {
         members.put(put.member().id(), put);
     }
 
+    void put(Change.NodeTagged tagged) {
+        tags.put(tagged.node(), tagged.tags());
+    }
+
     void put(NodeAvailability changed) {
         availability = changed;
     }
@@ -253,6 +278,7 @@ public final class ClusterRecord {
 
     void remove(NodeId node) {
         members.remove(node);
+        tags.remove(node);
         windows.keySet().removeIf(origin -> origin.node().equals(node));
         evicted.keySet().removeIf(its -> its.node().equals(node));
     }
@@ -304,6 +330,7 @@ public final class ClusterRecord {
                 .sorted(Comparator.comparing(put -> put.member().id().value()))
                 .forEach(all::add);
         all.add(new Change.CatalogVersionRaised(version));
+        tags.forEach((node, its) -> all.add(new Change.NodeTagged(node, its)));
         if (replicates()) {
             all.add(new Change.AvailabilityChanged(availability));
         }

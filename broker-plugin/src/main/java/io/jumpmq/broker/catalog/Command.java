@@ -199,6 +199,14 @@ public sealed interface Command {
         }
     }
 
+    /** Deletes a temporary queue whose home has been unreachable for too long, unless it has another home by now. */
+    record EvictQueue(String vhost, String name, long id, NodeId home) implements InVirtualHost {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.evictQueue(this);
+        }
+    }
+
     /** A node is shutting down: the queues that do not outlive this incarnation go now, which frees their names. */
     record StopNode(Incarnation node) implements Command {
         @Override
@@ -377,6 +385,14 @@ public sealed interface Command {
         }
     }
 
+    /** A member reports the tags in its settings. */
+    record TagNode(NodeId node, NodeTags tags) implements Command {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.tagNode(this);
+        }
+    }
+
     /** A node will never come back, or is not to: its queues and all else that is its own goes with it. */
     record ForgetMember(NodeId node) implements Command {
         @Override
@@ -541,6 +557,8 @@ public sealed interface Command {
 
         R evictConnection(EvictConnection command);
 
+        R evictQueue(EvictQueue command);
+
         R stopNode(StopNode command);
 
         R releaseNode(ReleaseNode command);
@@ -578,6 +596,8 @@ public sealed interface Command {
         R restoreRing(RestoreRing command);
 
         R admitMember(AdmitMember command);
+
+        R tagNode(TagNode command);
 
         R forgetMember(ForgetMember command);
     }

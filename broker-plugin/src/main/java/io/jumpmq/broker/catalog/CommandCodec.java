@@ -67,6 +67,8 @@ public final class CommandCodec {
             .add(38, Command.ReportReach.class)
             .add(39, Command.DrainNode.class)
             .add(40, Command.SetMemberWeights.class)
+            .add(41, Command.EvictQueue.class)
+            .add(42, Command.TagNode.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Command.ChangeReplicas(List.of())))
             .add(51, Command.ReportRestart.class);
 

@@ -225,7 +225,13 @@ final class Decisions implements Command.Visitor<List<Change>> {
     public List<Change> admitMember(Command.AdmitMember command) {
         ElasticUpgrade.requireAdmissible(command, catalog);
         holding.requireAdmissible(command);
+        PlacementTag.requireAdmissible(command, catalog);
         return lifecycle.admit(command);
+    }
+
+    @Override
+    public List<Change> tagNode(Command.TagNode command) {
+        return catalog.cluster().tag(command.node(), command.tags());
     }
 
     @Override
@@ -243,6 +249,12 @@ final class Decisions implements Command.Visitor<List<Change>> {
     public List<Change> evictConnection(Command.EvictConnection command) {
         catalog.cluster().requireFounded();
         return lifecycle.evict(command.connection());
+    }
+
+    @Override
+    public List<Change> evictQueue(Command.EvictQueue command) {
+        QueueRecord queue = vhost(command).queue(command.name());
+        return queue == null || queue.id() != command.id() ? List.of() : lifecycle.evict(queue, command.home());
     }
 
     @Override

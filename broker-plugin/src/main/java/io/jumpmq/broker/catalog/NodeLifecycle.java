@@ -17,6 +17,7 @@ import java.util.function.Predicate;
  *   <caption>From {@link ClusterRecord#NODE_LIFECYCLE} on</caption>
  *   <tr><th>event<th>deleted
  *   <tr><td>a connection closes or is evicted<td>its exclusive queues
+ *   <tr><td>a node stays unreachable<td>its temporary queues, from {@link ClusterRecord#QUEUE_EVICTION} on
  *   <tr><td>a node stops or starts again<td>its exclusive and transient queues
  *   <tr><td>a node is forgotten<td>its replicas, and the queues that have no other
  *   <tr><td>the only node starts again<td>transient exchanges, which otherwise belong to the whole cluster
@@ -47,6 +48,12 @@ final class NodeLifecycle {
             changes.add(new Change.ConnectionEvicted(connection));
         }
         return changes;
+    }
+
+    List<Change> evict(QueueRecord queue, NodeId absent) {
+        return queue.isTemporary() && queue.home().node().equals(absent)
+                ? Removal.keepingDurableExchanges().queue(queue).changes()
+                : List.of();
     }
 
     List<Change> stop(Incarnation node) {

@@ -123,6 +123,8 @@ public record Policy(
             "dead letter strategy",
             "overflow",
             "overflow value",
+            PlacementTag.POLICY_KEY,
+            "member placement tag",
             QueueLocator.LEADER,
             "queue leader locator",
             QueueLocator.MASTER,
@@ -182,6 +184,7 @@ public record Policy(
                 || IGNORED.contains(key)
                 || key.equals("overflow")
                 || key.equals(GroupSize.POLICY_KEY)
+                || key.equals(PlacementTag.POLICY_KEY)
                 || (forUsers && TEXTS.containsKey(key)));
         if (!unknown.isEmpty()) {
             throw invalid(unknown + " are not recognised " + (operator ? "operator policy" : "policy") + " settings");

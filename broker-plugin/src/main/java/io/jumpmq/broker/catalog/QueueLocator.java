@@ -3,11 +3,12 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,30 +38,49 @@ final class QueueLocator {
         boolean isQuorum = QueueArguments.isQuorum(queue.arguments());
         if (isQuorum) {
             GroupSize.requireValid(queue, catalog.cluster());
+            PlacementTag.requireValid(queue, catalog.cluster());
         }
         boolean avoidsNode = isQuorum
                 && !catalog.cluster().availability().isEligible(queue.home().node());
-        boolean isBalanced = avoidsNode || isBalanced(queue, EffectivePolicy.of(policies, queue), command.isSpread());
+        EffectivePolicy policy = EffectivePolicy.of(policies, queue);
+        boolean isBalanced = avoidsNode || isBalanced(queue, policy, command.isSpread());
         Change.QueueDeclared atHome =
                 queue.owner() == null && isBalanced ? queue.at(leastOccupied(queue.home())) : queue;
         if (!isQuorum || !catalog.cluster().replicates()) {
             return List.of(atHome);
         }
-        ReplicaSet replicas = replicas(atHome, GroupSize.initial(queue.arguments(), command.groupSize()));
+        ReplicaSet replicas = replicas(atHome, policy, GroupSize.initial(queue.arguments(), command.groupSize()));
         return List.of(atHome, new Change.ReplicasChanged(queue.vhost(), queue.name(), replicas));
     }
 
-    /** The followers go to the nodes with the fewest replicas. All are empty, so any of them may count as in sync. */
-    private ReplicaSet replicas(Change.QueueDeclared queue, int size) {
+    /**
+     * The leader and its followers, those that are down last. A majority goes to available nodes, so that the queue
+     * works at once. For the rest the zone counts first, since the placement outlasts an outage.
+     */
+    private List<NodeId> nodes(NodeId leader, Zones zones, int size) {
+        Comparator<NodeId> byAvailability = catalog.cluster().availability().bestFirst();
+        List<NodeId> free = new ArrayList<>(catalog.startedMembers());
+        free.remove(leader);
+        int count = Math.min(size, 1 + free.size());
+        List<NodeId> chosen = new ArrayList<>(List.of(leader));
+        while (chosen.size() < count) {
+            Comparator<NodeId> byZone = zones.leastUsedFirst(chosen);
+            Comparator<NodeId> order = chosen.size() < ReplicaDraft.majority(count)
+                    ? byAvailability.thenComparing(byZone)
+                    : byZone.thenComparing(byAvailability);
+            NodeId next = Collections.min(free, order.thenComparingInt(catalog.replicas()::replicasOn));
+            free.remove(next);
+            chosen.add(next);
+        }
+        chosen.subList(1, count).sort(byAvailability);
+        return chosen;
+    }
+
+    /** All replicas are empty, so any of them may count as in sync. */
+    private ReplicaSet replicas(Change.QueueDeclared queue, EffectivePolicy policy, int size) {
         NodeAvailability availability = catalog.cluster().availability();
         NodeId leader = queue.home().node();
-        List<NodeId> nodes = Stream.concat(
-                        Stream.of(leader),
-                        catalog.startedMembers().stream()
-                                .filter(node -> !node.equals(leader))
-                                .sorted(availability.bestFirst().thenComparingInt(catalog.replicas()::replicasOn)))
-                .limit(size)
-                .toList();
+        List<NodeId> nodes = nodes(leader, new Zones(catalog.cluster(), queue.arguments(), policy, leader), size);
         int minimum = ReplicaDraft.majority(nodes.size());
         int up = 1 + (int) nodes.stream().skip(1).filter(availability::isUp).count();
         return new ReplicaSet(

@@ -184,6 +184,13 @@ public final class QueueRecord implements Destination {
         return declared.autoDelete();
     }
 
+    /** Whether it is transient, has no owner, and deletes itself when unused: by auto-delete or by expiry. */
+    public boolean isTemporary() {
+        return !durable()
+                && !isExclusive()
+                && (autoDelete() || settings.expiresMillis().isPresent());
+    }
+
     /** The node that has its messages, and the incarnation of it in which the queue came there. */
     public Incarnation home() {
         return site().node();

@@ -26,6 +26,7 @@ public final class ReplicaIndex {
     private static final class OnNode {
         int homes;
         int replicas;
+        final Set<QueueRecord> temporary = new TreeSet<>(BY_ID);
         final Set<QueueRecord> outOfSync = new TreeSet<>(BY_ID);
         final Set<QueueRecord> belowTarget = new TreeSet<>(FEWEST_FIRST);
         final Set<QueueRecord> handingOver = new TreeSet<>(BY_ID);
@@ -49,6 +50,9 @@ public final class ReplicaIndex {
         OnNode home = on(queue.home().node());
         home.homes += step;
         oldMoves += queue.move() == null ? 0 : step;
+        if (queue.isTemporary()) {
+            update(home.temporary, queue, step);
+        }
         ReplicaSet set = queue.replicas();
         if (set == null) {
             return;
@@ -83,6 +87,11 @@ public final class ReplicaIndex {
     /** How many queues a node leads or is the home of. */
     int homesOn(NodeId node) {
         return on(node).homes;
+    }
+
+    /** The {@linkplain QueueRecord#isTemporary temporary queues} whose home is this node. */
+    public Collection<QueueRecord> temporaryOn(NodeId node) {
+        return Collections.unmodifiableSet(on(node).temporary);
     }
 
     /** How many replicas a node has, leaders included. */

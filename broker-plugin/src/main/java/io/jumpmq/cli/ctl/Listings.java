@@ -162,7 +162,8 @@ final class Listings {
                     "members",
                     "online",
                     "in_sync",
-                    "under_replicated=replication.under_replicated"),
+                    "under_replicated=replication.under_replicated",
+                    "majority_zone=replication.majority_zone"),
             List.of("name", "messages"),
             true);
 

@@ -1,8 +1,10 @@
 package io.jumpmq.cluster.control;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.catalog.NodeTags;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.loop.Loop;
@@ -76,6 +78,7 @@ public final class Controller {
     private BooleanSupplier isDrained = () -> false;
     private LongSupplier spareDiskBytes = () -> Long.MAX_VALUE;
     private boolean growsQueues = true;
+    private NodeTags tags = NodeTags.NONE;
     private long warnedPeriod;
     private @Nullable Inputs reconciled;
     private boolean isUpdateDue;
@@ -92,6 +95,11 @@ public final class Controller {
     /** Sets whether the queues that this node leads get more replicas if they have too few. */
     public void growQueues(boolean grows) {
         growsQueues = grows;
+    }
+
+    /** Sets the tags that this node reports to the catalog. */
+    public void tag(NodeTags own) {
+        tags = own;
     }
 
     /** Sets the source of how much this node can store before its disk alarm. */
@@ -167,6 +175,7 @@ public final class Controller {
         if (self.node().equals(host.leader())) {
             reportReach(agreed);
         }
+        reportTags(host.catalog().cluster());
         if (self.equals(host.catalog().incarnation(self.node())) && host.leader() != null) {
             boolean drains = isDrained.getAsBoolean();
             if (drains != agreed.isDrained(self.node())) {
@@ -189,6 +198,13 @@ public final class Controller {
         NodeAvailability seen = detector.correct(agreed);
         if (!seen.equals(agreed) && host.isMajority(seen::isUp)) {
             propose(new Command.ReportReach(agreed.version(), seen.down(), seen.cuts()));
+        }
+    }
+
+    /** This does not wait until the node's start is recorded, since it gets replicas from then on. */
+    private void reportTags(ClusterRecord cluster) {
+        if (cluster.version() >= ClusterRecord.ZONES && !tags.equals(cluster.tagsOf(self.node()))) {
+            propose(new Command.TagNode(self.node(), tags));
         }
     }
 

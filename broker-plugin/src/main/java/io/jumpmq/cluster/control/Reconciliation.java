@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaIndex;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.Zones;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.QueueFigures;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ final class Reconciliation {
     /**
      * New replicas for the queues that have too few, those with the fewest first. A replica gets no more of a node's spare disk space
      * than is left for each of those that may catch up beside it.
+     * It goes to the least used zone that has a target with that space, even if it must wait for its turn there.
      *
      * @param tooLarge receives the queues that only lack disk space
      */
@@ -52,22 +54,26 @@ final class Reconciliation {
             if (slots.isEmpty() || set.replicas().size() >= members) {
                 break;
             }
-            List<NodeId> free = slots.keySet().stream()
-                    .filter(node -> set.replicaOn(node) == null)
-                    .toList();
-            if (set.hasLeader() && !free.isEmpty()) {
-                long needed =
-                        ReplicaIndex.CATCH_UPS_PER_NODE * diskBytes(queue.port().figures());
-                free.stream()
-                        .filter(node -> spareBytes.applyAsLong(node) > needed)
-                        .min(Comparator.comparingInt(node -> index.replicasOn(node) - slots.getOrDefault(node, 0)))
-                        .ifPresentOrElse(
-                                node -> {
-                                    requests.add(ReplicaRequest.of(queue, set, ReplicaRequest.Kind.GROW, node));
-                                    slots.computeIfPresent(node, (unused, left) -> left == 1 ? null : left - 1);
-                                },
-                                () -> tooLarge.accept(queue));
+            List<NodeId> free =
+                    targets.stream().filter(node -> set.replicaOn(node) == null).toList();
+            if (!set.hasLeader() || free.stream().noneMatch(slots::containsKey)) {
+                continue;
             }
+            long needed =
+                    ReplicaIndex.CATCH_UPS_PER_NODE * diskBytes(queue.port().figures());
+            List<NodeId> fitting = free.stream()
+                    .filter(node -> spareBytes.applyAsLong(node) > needed)
+                    .toList();
+            if (fitting.isEmpty()) {
+                tooLarge.accept(queue);
+            }
+            Zones.of(queue, catalog.cluster()).leastUsed(fitting, set.nodes()).stream()
+                    .filter(slots::containsKey)
+                    .min(Comparator.comparingInt(node -> index.replicasOn(node) - slots.getOrDefault(node, 0)))
+                    .ifPresent(node -> {
+                        requests.add(ReplicaRequest.of(queue, set, ReplicaRequest.Kind.GROW, node));
+                        slots.computeIfPresent(node, (unused, left) -> left == 1 ? null : left - 1);
+                    });
         }
         return requests;
     }

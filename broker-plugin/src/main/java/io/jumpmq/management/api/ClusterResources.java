@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.NodeTags;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
@@ -10,9 +11,11 @@ import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.value.PlainValues;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,9 +52,16 @@ final class ClusterResources {
         map.put("quorum", cluster.hasQuorum());
         List<MemberState> members = cluster.members();
         map.put("voting_note", VotingNote.of(members));
-        map.put("nodes", members.stream().map(ClusterDocuments::member).toList());
+        map.put("nodes", members.stream().map(this::member).toList());
         map.put("links", ClusterDocuments.links(node));
         map.put("moves", HomeResources.moves(call, queues));
+        return map;
+    }
+
+    private Map<String, @Nullable Object> member(MemberState state) {
+        NodeTags tags = node.broker().catalog().cluster().tagsOf(state.member().id());
+        Map<String, @Nullable Object> map = ClusterDocuments.member(state);
+        map.put("node_tags", PlainValues.of(tags.values()));
         return map;
     }
 

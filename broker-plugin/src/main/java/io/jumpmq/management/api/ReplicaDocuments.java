@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.Zones;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.runtime.ReplicationStatus;
@@ -24,6 +25,7 @@ final class ReplicaDocuments {
     private final QueueRecord queue;
     private final ReplicaSet set;
     private final QueueFigures figures;
+    private final Zones zones;
     private final Map<NodeId, Follower> followers = new HashMap<>();
 
     ReplicaDocuments(ReplicaHealth health, ReplicationStatus status, QueueRecord queue) {
@@ -31,6 +33,7 @@ final class ReplicaDocuments {
         this.queue = queue;
         this.set = ReplicaHealth.replicas(queue);
         this.figures = queue.port().figures();
+        this.zones = health.zones(queue);
         status.followers(queue).forEach(follower -> followers.put(follower.node(), follower));
     }
 
@@ -51,13 +54,15 @@ final class ReplicaDocuments {
         }
     }
 
-    private Map<String, Object> replication() {
-        Map<String, Object> map = new LinkedHashMap<>();
+    private Map<String, @Nullable Object> replication() {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("epoch", set.epoch());
         map.put("requested", health.requested(queue));
         map.put("available", health.available(queue));
         map.put("minimum", set.minimum());
         map.put("under_replicated", health.isUnderReplicated(queue));
+        map.put("placement_tag", zones.tag());
+        map.put("majority_zone", zones.majorityZone(set.nodes()));
         map.put(
                 "replicas",
                 set.nodes().stream()
@@ -71,6 +76,7 @@ final class ReplicaDocuments {
         Follower follower = connected(node);
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("node", health.name(node));
+        map.put("zone", zones.zoneOf(node));
         map.put("role", set.hasLeader() && set.leader().node().equals(node) ? LEADER : "follower");
         map.put("in_sync", set.inSync().contains(node));
         map.put("state", state(node));

@@ -3,6 +3,7 @@ package io.jumpmq.management.node;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.Zones;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
@@ -75,6 +76,10 @@ public final class ReplicaHealth {
     public int available(QueueRecord queue) {
         ReplicaSet set = replicas(queue);
         return (int) set.inSync().stream().filter(id -> serves(set, id)).count();
+    }
+
+    public Zones zones(QueueRecord queue) {
+        return Zones.of(queue, node.broker().catalog().cluster());
     }
 
     public boolean isUnderReplicated(QueueRecord queue) {

@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.EvictionWait;
 import io.jumpmq.broker.QueueDeleter;
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.catalog.CatalogLog.Outcome;
@@ -41,7 +42,9 @@ final class ChannelTopology {
      */
     boolean isChange(Method method) {
         if (method instanceof Method.QueueDeclare declare) {
-            return !declare.passive() && !declare.queue().startsWith("amq.");
+            return !declare.passive()
+                    && !declare.queue().startsWith("amq.")
+                    && evictionWait(stripped(declare.queue())) == null;
         } else if (method instanceof Method.ExchangeDeclare declare) {
             return !declare.passive();
         } else if (method instanceof Method.ExchangeDelete delete) {
@@ -173,12 +176,22 @@ final class ChannelTopology {
                         .withQueueType(
                                 declare.arguments(), declare.durable(), declare.exclusive(), declare.autoDelete()),
                 connection.context().id());
-        connection.change(
+        Receiver<Command.DeclareQueue> submit = declaration -> connection.change(
                 channel,
-                command,
+                declaration,
                 Method.QueueDeclare.ID,
                 !declare.nowait(),
-                (outcome, reply) -> onDeclared(command, declare.nowait(), outcome, true, reply));
+                (outcome, reply) -> onDeclared(declaration, declare.nowait(), outcome, true, reply));
+        EvictionWait wait = evictionWait(name);
+        if (wait == null) {
+            submit.receive(command);
+        } else {
+            wait.delay(channel.loop(), command, connection.awaiting(channel.number(), submit));
+        }
+    }
+
+    private @Nullable EvictionWait evictionWait(String queue) {
+        return EvictionWait.before(connection.context().broker(), connection.vhost(), queue);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.Authorization;
+import io.jumpmq.broker.EvictionWait;
 import io.jumpmq.broker.QueueDeleter;
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.catalog.CatalogLog;
@@ -189,21 +190,28 @@ final class ManagementNode {
         requireText(arguments, "x-dead-letter-exchange");
         authorization().requireQueueDeclaration(name, arguments);
         context.broker().counters().events().count(NodeCounters.Event.QUEUE_DECLARED);
-        change(
-                new Command.DeclareQueue(
-                        vhost.name(),
-                        name,
-                        durable,
-                        exclusive,
-                        autoDelete,
-                        vhost.withQueueType(arguments, durable, exclusive, autoDelete),
-                        context.id()),
+        Command command = new Command.DeclareQueue(
+                vhost.name(),
+                name,
+                durable,
+                exclusive,
+                autoDelete,
+                vhost.withQueueType(arguments, durable, exclusive, autoDelete),
+                context.id());
+        Receiver<Command> submit = declaration -> change(
+                declaration,
                 ManagementAnswer.CONFLICT,
                 answer,
                 outcome -> describe(
                         requireQueue(name),
                         outcome.changes().isEmpty() ? ManagementAnswer.OK : ManagementAnswer.CREATED,
                         answer));
+        EvictionWait wait = EvictionWait.before(context.broker(), vhost, name);
+        if (wait == null) {
+            submit.receive(command);
+        } else {
+            wait.delay(context.loop(), command, awaiting(answer, submit));
+        }
     }
 
     private void deleteQueue(String name, ManagementAnswer answer) {

@@ -227,6 +227,7 @@ final class StoreRepair {
                 || change instanceof Change.ClusterFounded
                 || change instanceof Change.MemberPut
                 || change instanceof Change.MemberRemoved
+                || change instanceof Change.NodeTagged
                 || change instanceof Change.CatalogVersionRaised
                 || change instanceof Change.AvailabilityChanged
                 || change instanceof Change.LeaderElected

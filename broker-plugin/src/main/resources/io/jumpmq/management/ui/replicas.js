@@ -32,6 +32,12 @@ export function replicaBanners(queue) {
         replication?.under_replicated &&
             !isDown(queue) &&
             warning("replicas", "Under-replicated.", `${replication.available} of ${replication.requested} requested replicas are in sync and reachable.`),
+        replication?.majority_zone &&
+            warning(
+                "zone",
+                "Majority in one zone.",
+                `This queue is down if zone ${replication.majority_zone} fails. Move a replica to another zone.`,
+            ),
         isMirrored &&
             queue.type === "classic" &&
             warning("mirrors", "Not replicated.", `Its policy sets ha-mode, but a classic queue has one replica, on ${queue.node}. Use a quorum queue.`),
@@ -47,14 +53,17 @@ const COLUMNS = [
     { title: "Catch-up", cell: progress },
 ];
 
+const ZONE = { title: "Zone", cell: replica => replica.zone };
+
 /** The replicas of one queue; nothing for a classic queue. */
 export function replicasCard({ replication }) {
+    const columns = replication?.placement_tag ? [...COLUMNS, ZONE] : COLUMNS;
     return (
         replication &&
         card(
             "Replicas",
             h("p", { class: "muted" }, `Epoch ${replication.epoch}. A confirm waits for all replicas in sync, and needs at least ${replication.minimum}.`),
-            table({ caption: "Replicas", columns: COLUMNS, rows: replication.replicas, key: replica => replica.node }),
+            table({ caption: "Replicas", columns, rows: replication.replicas, key: replica => replica.node }),
         )
     );
 }

@@ -173,6 +173,7 @@ class EffectsTest {
     private static final Map<String, String> OTHER_KEYS = Map.of(
             "alternate-exchange", "conformance.RoutingTest#*",
             "target-group-size", "broker.catalog.ReplicaDecisionsTest#theLargerOfTargetArgumentAndPolicyCounts",
+            "member-placement-tag", "broker.catalog.ZonesTest#*",
             "queue-leader-locator", "broker.catalog.QueueLocatorTest#*",
             "queue-master-locator", "broker.catalog.QueueLocatorTest#aPolicySpreadsThoseThatSayNothing");
 

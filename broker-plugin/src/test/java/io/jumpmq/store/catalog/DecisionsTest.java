@@ -13,6 +13,7 @@ import io.jumpmq.broker.catalog.CommandCodec;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.MemberWeight;
+import io.jumpmq.broker.catalog.NodeTags;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -615,8 +616,10 @@ class DecisionsTest {
         private Command membership() {
             int number = random.nextInt(3);
             NodeId node = NodeId.of(7, number);
-            return switch (random.nextInt(6)) {
+            return switch (random.nextInt(8)) {
                 case 4 -> new Command.EvictConnection(connection());
+                case 6 -> new Command.EvictQueue(vhost(), queue(), 1 + random.nextInt(60), incarnation.node());
+                case 7 -> new Command.TagNode(node, NodeTags.of(Map.of("az", any(List.of("", "a", "b"))), ""));
                 case 5 -> new Command.StopNode(incarnation);
                 case 0 -> new Command.ForgetMember(node);
                 case 1 -> new Command.ReleaseNode(new Incarnation(node, 1 + random.nextInt(3)));

@@ -1,0 +1,172 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** Transient queues that are auto-delete or expiring, when their node fails in a simulated cluster. */
+class TemporaryQueuesTest {
+    private static final int CHANNEL = 1;
+    private static final FieldTable EXPIRING = FieldTable.of(Map.of("x-expires", 1_800_000));
+    private static final FieldTable CANCELS =
+            FieldTable.of(Map.of("capabilities", FieldTable.of(Map.of("consumer_cancel_notify", true))));
+    private static final Method DECLARE = declaration("control", false, true, FieldTable.EMPTY);
+
+    private final ClusterOfBrokers cluster = new ClusterOfBrokers(new SplittableRandom(1), Flaw.none());
+    private final ClusteredNode survivor = cluster.addThree();
+    private final ClusteredNode home = cluster.nodes().get(2);
+    private final Session atHome;
+    private final Session elsewhere;
+
+    private final class Session {
+        final List<Method> received = new ArrayList<>();
+        final SimulatedClient client;
+
+        Session(ClusteredNode node) {
+            client = new SimulatedClient(
+                    node.broker(),
+                    1,
+                    node.broker().loops().get(0),
+                    (channel, method, content) -> received.add(method),
+                    CANCELS);
+            send(new Method.ChannelOpen());
+            answersWithin(100);
+        }
+
+        void send(Method method) {
+            client.send(CHANNEL, method);
+        }
+
+        List<Method> answersWithin(long millis) {
+            received.clear();
+            cluster.run(millis);
+            client.listen();
+            return received;
+        }
+    }
+
+    TemporaryQueuesTest() throws IOException {
+        cluster.await("the start", 20_000, home::hasBegun);
+        atHome = new Session(home);
+        elsewhere = new Session(survivor);
+        atHome.send(DECLARE);
+        atHome.client.publish(CHANNEL, "", "control", SimulatedClient.PERSISTENT, "old");
+        atHome.answersWithin(1_000);
+    }
+
+    private static Method declaration(String name, boolean durable, boolean autoDelete, FieldTable arguments) {
+        return new Method.QueueDeclare(name, false, durable, false, autoDelete, false, arguments);
+    }
+
+    private List<String> queues() {
+        return survivor.broker().vhost().queues().stream()
+                .map(QueueRecord::name)
+                .sorted()
+                .toList();
+    }
+
+    private void run(Command command) {
+        survivor.owes(survivor.broker().broker().commands().administer(List.of(command)));
+        cluster.run(1_000);
+    }
+
+    private void expectNotFoundWithin(long millis) {
+        assertThat(elsewhere.answersWithin(millis))
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        Method.ChannelClose.class,
+                        close -> assertThat(close.replyCode()).isEqualTo(404));
+    }
+
+    @Test
+    void onlyTemporaryQueuesAreEvicted() {
+        atHome.send(declaration("expiring", false, false, EXPIRING));
+        atHome.send(declaration("by policy", false, false, FieldTable.EMPTY));
+        atHome.send(declaration("plain", false, false, FieldTable.EMPTY));
+        atHome.send(declaration("durable", true, true, EXPIRING));
+        elsewhere.send(declaration("elsewhere", false, true, EXPIRING));
+        cluster.run(1_000);
+        run(new Command.SetPolicy(
+                "/", Policy.of("p", "policy", Policy.Target.ALL, 0, Map.of("expires", 600_000), false)));
+        home.crash();
+        cluster.run(19_000);
+        assertThat(queues()).hasSize(6);
+        cluster.run(3_000);
+        assertThat(queues()).containsExactly("durable", "elsewhere", "plain");
+    }
+
+    @Test
+    void aDeclarationAndTheBindingBehindItWaitForTheEviction() {
+        home.crash();
+        elsewhere.send(DECLARE);
+        elsewhere.send(new Method.QueueBind("control", "amq.fanout", "", false, FieldTable.EMPTY));
+        elsewhere.client.publish(CHANNEL, "amq.fanout", "", SimulatedClient.PERSISTENT, "new");
+        elsewhere.send(DECLARE);
+        assertThat(elsewhere.answersWithin(22_000))
+                .containsExactly(
+                        new Method.QueueDeclareOk("control", 0, 0),
+                        new Method.QueueBindOk(),
+                        new Method.QueueDeclareOk("control", 1, 0));
+    }
+
+    @Test
+    void aNodeThatReturnsInTimeKeepsItsMessages() {
+        home.pause(true);
+        elsewhere.send(DECLARE);
+        assertThat(elsewhere.answersWithin(15_000)).isEmpty();
+        home.pause(false);
+        assertThat(elsewhere.answersWithin(10_000)).containsExactly(new Method.QueueDeclareOk("control", 1, 0));
+    }
+
+    @Test
+    void aNodeThatReturnsTooLateCancelsItsConsumersAndSparesTheNewQueue() {
+        atHome.send(new Method.BasicConsume("control", "c", false, true, false, false, FieldTable.EMPTY));
+        atHome.answersWithin(500);
+        home.pause(true);
+        elsewhere.send(DECLARE);
+        assertThat(elsewhere.answersWithin(29_000)).containsExactly(new Method.QueueDeclareOk("control", 0, 0));
+        home.pause(false);
+        assertThat(atHome.answersWithin(10_000)).containsExactly(new Method.BasicCancel("c", true));
+        assertThat(queues()).containsExactly("control");
+    }
+
+    @Test
+    void aLateEvictionSparesAnotherQueueAndAnotherHome() {
+        long id = survivor.broker().vhost().queue("control").id();
+        run(new Command.EvictQueue("/", "control", id - 1, home.id()));
+        run(new Command.EvictQueue("/", "control", id, survivor.id()));
+        assertThat(queues()).containsExactly("control");
+    }
+
+    @Test
+    void aNodeWithoutAQuorumDoesNotWait() {
+        home.crash();
+        cluster.nodes().get(1).crash();
+        elsewhere.send(DECLARE);
+        expectNotFoundWithin(10_000);
+    }
+
+    @Test
+    void nothingIsEvictedOrAwaitedWhileAMemberIsTooOld() {
+        Change older = new Change.CatalogVersionRaised(ClusterRecord.QUEUE_EVICTION - 1);
+        cluster.nodes().forEach(node -> node.broker().broker().catalog().apply(older));
+        home.crash();
+        elsewhere.send(DECLARE);
+        expectNotFoundWithin(2_000);
+        cluster.run(25_000);
+        assertThat(queues()).containsExactly("control");
+    }
+}
