@@ -2,6 +2,7 @@ package io.jumpmq.broker;
 
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.cluster.RouterState;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
@@ -32,6 +33,11 @@ public interface Routers {
     /** All routers by name. It asks the nodes, and never fails. */
     default CompletableFuture<List<RouterState>> list() {
         return CompletableFuture.completedFuture(List.of());
+    }
+
+    /** The other routers by name, as this process knows them now. One that is down is not reachable. */
+    default List<MemberState> peers() {
+        return List.of();
     }
 
     /** Null if the catalog's loop is too busy to answer. */

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.cli.CommandLineRun;
 import jakarta.jms.JMSContext;
+import java.net.URLEncoder;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +48,51 @@ class RouterTest extends RouterScenario {
         assertThatThrownBy(() -> channel.queueDeclare("plain", false, false, false, null))
                 .rootCause()
                 .hasMessageContaining("inequivalent arg 'durable'");
+    }
+
+    @Test
+    void everyApiCountsWhatPassesThroughARouterOnce() throws Exception {
+        declareRing("counted", "classic");
+        Channel channel = channel(router);
+        Channel direct = channel(node);
+        for (int i = 0; i < 2_000; i++) {
+            channel.basicPublish("counted", "hot", null, new byte[1]);
+            if (i % 200 == 0) { // Makes router and node check the routes of the messages in flight.
+                direct.queueBind("counted0", "amq.direct", "counted" + i);
+            }
+        }
+        channel.waitForConfirmsOrDie();
+        for (JumpMq at : List.of(node, router, otherRouter)) {
+            await().untilAsserted(() -> {
+                JsonNode ring = get(at, "rings/%2F/counted");
+                assertThat(ring.get("unanswered_nodes")).isEmpty();
+                assertThat(ring.path("routed").asInt()).isEqualTo(2_000);
+                assertThat(ring.at("/hot_keys/0/key").asText()).isEqualTo("hot");
+                assertThat(get(at, "exchanges/%2F/counted")
+                                .at("/message_stats/publish_in")
+                                .asInt())
+                        .isEqualTo(2_000);
+            });
+        }
+        assertThat(get(node, "nodes")).hasSize(3);
+        assertThat(get(node, "vhosts/%2F").path("cluster_state")).hasSize(3);
+        assertThat(get(node, "overview").path("listeners").findValuesAsText("node"))
+                .containsOnly("n1", "n2", "n3");
+    }
+
+    @Test
+    void aNodeListsAndClosesTheClientsOfARouter() throws Exception {
+        Channel channel = channel(router);
+        channel.queueDeclare("listed", true, false, false, null);
+        channel.basicConsume("listed", true, (tag, delivery) -> {}, tag -> {});
+        await().until(() -> get(node, "overview").at("/object_totals/consumers").asInt() == 1);
+        JsonNode consumers =
+                await().until(() -> get(node, "queues/%2F/listed").path("consumer_details"), all -> all.size() == 1);
+        String name = consumers.at("/0/channel_details/connection_name").asText();
+        String path = "connections/" + URLEncoder.encode(name, UTF_8).replace("+", "%20");
+        assertThat(get(node, path).path("node").asText()).isEqualTo("r1");
+        assertThat(api(node, "DELETE", path, "").statusCode()).isEqualTo(204);
+        await().until(() -> !channel.isOpen());
     }
 
     @Test
@@ -131,6 +178,7 @@ class RouterTest extends RouterScenario {
 
     @Test
     void aRouterThatIsCutOffBlocksFailsItsCheckAndRecovers() throws Exception {
+        CapturedLog log = new CapturedLog("jumpmq.cluster");
         Channel channel = channel(router);
         channel.queueDeclare("blocked", true, false, false, null);
         CompletableFuture<String> reason = new CompletableFuture<>();
@@ -143,6 +191,12 @@ class RouterTest extends RouterScenario {
         await().until(reason::isDone);
         assertThat(reason.get()).contains("cannot reach a cluster node");
         await().until(() -> !get(node, "routers").get(0).path("state").asText().equals("alive"));
+        assertThat(get(node, "overview").path("unanswered_nodes"))
+                .map(JsonNode::asText)
+                .contains("r1");
+        try (log) {
+            await().until(() -> log.lines().stream().anyMatch(line -> line.matches("WARN Router 'r1' at .* is down")));
+        }
 
         thaw.complete(null);
         channel.waitForConfirmsOrDie();

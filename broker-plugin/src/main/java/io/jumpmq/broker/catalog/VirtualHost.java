@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.message.Delay;
 import io.jumpmq.broker.message.Message;
@@ -233,7 +234,22 @@ public final class VirtualHost {
     public static final class Routing {
         private final RouteBuffer<Destination> found = new RouteBuffer<>();
         private final RouteBuffer<QueueRecord> queues = new RouteBuffer<>();
+        private final boolean counts;
         private boolean mayRepeat;
+
+        /** For a message's first routing, which rings count. */
+        public Routing() {
+            this(true);
+        }
+
+        private Routing(boolean counts) {
+            this.counts = counts;
+        }
+
+        /** For messages that were routed before, here or on a router: rings do not count them again. */
+        public static Routing uncounted() {
+            return new Routing(false);
+        }
 
         /** The queues of the last message. */
         public RouteBuffer<QueueRecord> queues() {
@@ -275,9 +291,9 @@ public final class VirtualHost {
                     continue;
                 }
                 int before = found.offers();
-                direct(visited, message, message.routingKey(), routing);
+                direct(visited, message, message.routingKey(), routing, routing.counts);
                 for (byte[] key : more) {
-                    direct(visited, message, key, routing);
+                    direct(visited, message, key, routing, false);
                 }
                 routing.mayRepeat &= visited.router().mayRepeat() && more.isEmpty();
                 String alternate = visited.alternate();
@@ -325,12 +341,14 @@ public final class VirtualHost {
         }
     }
 
-    private void direct(ExchangeRecord exchange, Message message, byte[] key, Routing routing) {
+    private void direct(ExchangeRecord exchange, Message message, byte[] key, Routing routing, boolean counts) {
         if (exchange.name().equals(DEFAULT_EXCHANGE)) {
             QueueRecord queue = queues.get(new String(key, StandardCharsets.UTF_8));
             if (queue != null && !queue.isHolding()) {
                 routing.found.add(queue);
             }
+        } else if (!counts && exchange.router() instanceof ConsistentHashRouter ring) {
+            ring.lookUp(message, routing.found);
         } else {
             exchange.router().route(message, key, routing.found);
         }

@@ -303,6 +303,14 @@ public final class ConsistentHashExchange implements ExchangeType {
             }
         }
 
+        /** As {@link #route}, without counting the message in the statistics. */
+        public void lookUp(PublishedMessage message, Consumer<Destination> found) {
+            RingMember member = ring.state().destinationOf(KeySource.hash(algorithm, source.keyOf(message)));
+            if (member != null) {
+                found.accept(member.destination());
+            }
+        }
+
         /** For people to recognize. */
         private static byte[] bytes(@Nullable Object hashed) {
             return hashed instanceof byte[] bytes

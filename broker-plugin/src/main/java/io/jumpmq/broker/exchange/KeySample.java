@@ -38,12 +38,18 @@ public final class KeySample {
         /** The sample of the keys that either has seen. Only below the lower bound do both hold every key. */
         public Snapshot union(Snapshot other) {
             long lower = Math.min(bound, other.bound);
-            return new Snapshot(
+            return thinned(
                     lower,
                     LongStream.concat(Arrays.stream(hashes), Arrays.stream(other.hashes))
-                            .filter(hash -> mark(hash) <= lower)
                             .distinct()
                             .toArray());
+        }
+
+        /** Lowers the bound until at most {@link #MAX_KEYS} remain. */
+        private static Snapshot thinned(long bound, long[] hashes) {
+            long[] kept =
+                    Arrays.stream(hashes).filter(hash -> mark(hash) <= bound).toArray();
+            return kept.length <= MAX_KEYS ? new Snapshot(bound, kept) : thinned(bound / 2, kept);
         }
 
         /** As {@link KeySample#distinct}. */

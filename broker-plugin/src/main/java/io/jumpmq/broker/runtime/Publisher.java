@@ -36,6 +36,7 @@ public class Publisher {
     private final VirtualHost vhost;
     private final Loop loop;
     private final VirtualHost.Routing routing = new VirtualHost.Routing();
+    private final VirtualHost.Routing rerouting = VirtualHost.Routing.uncounted();
 
     // Where the last message went, good for the same key while nothing has changed.
     private @Nullable ExchangeRecord lastExchange;
@@ -71,7 +72,7 @@ public class Publisher {
             return lastQueues;
         }
         vhost.route(exchange, message, routing);
-        QueuePort[] queues = found();
+        QueuePort[] queues = found(routing);
         lastExchange = exchange;
         lastVersion = version;
         lastKey = routing.mayRepeat() ? message.routingKey() : null;
@@ -82,10 +83,21 @@ public class Publisher {
     /** As {@link #route}, for a message that nobody waits for: {@link VirtualHost#routeOrDrop}. */
     public QueuePort[] routeOrDrop(ExchangeRecord exchange, Message message) {
         vhost.routeOrDrop(exchange, message, routing);
-        return found();
+        return found(routing);
     }
 
-    private QueuePort[] found() {
+    /** As {@link #route}, for a message that was routed before: rings do not count it again. */
+    public QueuePort[] reroute(ExchangeRecord exchange, Message message) {
+        vhost.route(exchange, message, rerouting);
+        return found(rerouting);
+    }
+
+    private QueuePort[] rerouteOrDrop(ExchangeRecord exchange, Message message) {
+        vhost.routeOrDrop(exchange, message, rerouting);
+        return found(rerouting);
+    }
+
+    private static QueuePort[] found(VirtualHost.Routing routing) {
         QueuePort[] queues = new QueuePort[routing.queues().size()];
         for (int i = 0; i < queues.length; i++) {
             queues[i] = routing.queues().get(i).port();
@@ -99,11 +111,11 @@ public class Publisher {
      * been behind.
      */
     public boolean mayKeepRoute(ExchangeRecord exchange, Message message, long routingVersion) {
-        if (routingVersion == catalog.routingVersion() || routeOrDrop(exchange, message).length == 0) {
+        if (routingVersion == catalog.routingVersion() || rerouteOrDrop(exchange, message).length == 0) {
             return true;
         }
-        return IntStream.range(0, routing.visited().size())
-                .noneMatch(i -> routing.visited().get(i) instanceof ExchangeRecord passed && passed.hasRing());
+        return IntStream.range(0, rerouting.visited().size())
+                .noneMatch(i -> rerouting.visited().get(i) instanceof ExchangeRecord passed && passed.hasRing());
     }
 
     /** Counts a message that goes to so many queues, at least one. */
@@ -211,7 +223,7 @@ public class Publisher {
 
     protected final QueuePort[] currentRoute(Message message) {
         ExchangeRecord exchange = vhost.exchange(message.exchange());
-        return exchange == null ? NO_QUEUES : routeOrDrop(exchange, message);
+        return exchange == null ? NO_QUEUES : rerouteOrDrop(exchange, message);
     }
 
     /** A message whose queues have not all answered. */

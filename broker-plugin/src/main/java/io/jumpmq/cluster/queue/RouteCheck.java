@@ -20,7 +20,7 @@ import io.netty.buffer.ByteBuf;
  */
 final class RouteCheck {
     private final Broker broker;
-    private final VirtualHost.Routing routing = new VirtualHost.Routing();
+    private final VirtualHost.Routing routing = VirtualHost.Routing.uncounted();
     private long routedAt = RouteVersion.CURRENT;
     private long round;
     private boolean isRefusing;

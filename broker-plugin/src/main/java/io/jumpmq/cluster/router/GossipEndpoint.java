@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.router;
 
 import com.dynatrace.hash4j.hashing.Hashing;
+import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.gossip.Address;
@@ -13,7 +14,9 @@ import io.jumpmq.gossip.Member;
 import io.jumpmq.gossip.Seal;
 import java.security.SecureRandom;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -25,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** Runs the gossip core with a socket and timers. Its one topic has one stream: the entries of the cluster's log. */
 final class GossipEndpoint implements GossipOutput {
@@ -41,7 +45,10 @@ final class GossipEndpoint implements GossipOutput {
     private final Gossip gossip;
     private final EveryTopic entries;
     private final boolean isNode;
-    private final Map<NodeId, Member> runningRouters = new ConcurrentHashMap<>();
+
+    /** The routers that have not left, including those that are down. Any thread may read. */
+    private final Map<NodeId, Member> routers = new ConcurrentHashMap<>();
+
     private long timerMillis = Long.MAX_VALUE;
     private boolean hasPeers;
 
@@ -140,6 +147,7 @@ final class GossipEndpoint implements GossipOutput {
         if (due == timerMillis) {
             timerMillis = Long.MAX_VALUE;
             gossip.tick(loop.nowMillis());
+            routers.values().removeIf(known -> !known.isUp() && gossip.member(known.id()) == null);
             setTimer();
         }
     }
@@ -152,31 +160,42 @@ final class GossipEndpoint implements GossipOutput {
     @Override
     public void memberChanged(Member member) {
         hasPeers = true;
-        runningRouters.values().removeIf(known -> known.id() == member.id());
+        routers.values().removeIf(known -> known.id() == member.id());
         RouterIdentity router = RouterIdentity.of(member);
-        if (router != null && member.isUp()) {
-            runningRouters.put(router.id(), member);
+        if (router != null && member.state() != Member.State.LEFT) {
+            routers.put(router.id(), member);
         }
         if (router != null && isNode) {
             String state = member.state() == Member.State.LEFT
                     ? "stopped"
                     : member.state().name().toLowerCase(Locale.ROOT);
-            LOG.info("Router '{}' at {} is {}", router.name(), member.address(), state);
+            LOG.atLevel(member.state() == Member.State.DOWN ? Level.WARN : Level.INFO)
+                    .log("Router '{}' at {} is {}", router.name(), member.address(), state);
         }
     }
 
     /** See {@link Routers#router}. Any thread. */
     io.jumpmq.broker.cluster.@Nullable Member router(NodeId id) {
-        Member member = runningRouters.get(id);
-        RouterIdentity router = member == null ? null : RouterIdentity.of(member);
-        return member == null || router == null
-                ? null
-                : new io.jumpmq.broker.cluster.Member(
-                        id,
-                        router.name(),
-                        member.address().host(),
-                        member.address().port(),
-                        router.version());
+        Member member = routers.get(id);
+        return member == null || !member.isUp() ? null : stateOf(member).member();
+    }
+
+    /** See {@link Routers#peers}. Any thread. */
+    List<MemberState> routers() {
+        List<MemberState> known = routers.values().stream()
+                .map(GossipEndpoint::stateOf)
+                .sorted(Comparator.comparing(router -> router.member().name()))
+                .toList();
+        return RouterListing.withoutReplaced(known, router -> router.member().name(), MemberState::isReachable)
+                .toList();
+    }
+
+    private static MemberState stateOf(Member member) {
+        RouterIdentity router = Objects.requireNonNull(RouterIdentity.of(member));
+        Address at = member.address();
+        var peer =
+                new io.jumpmq.broker.cluster.Member(router.id(), router.name(), at.host(), at.port(), router.version());
+        return new MemberState(peer, MemberState.Role.LEARNER, member.isUp(), null, -1, List.of());
     }
 
     Map<String, Long> counters() {

@@ -94,7 +94,8 @@ final class RouterCluster implements Cluster {
         return rpc.call(member, Rpc.Subject.OPERATIONS, question);
     }
 
-    /** Nodes never ask a router. */
     @Override
-    public void answerWith(Respondent respondent) {}
+    public void answerWith(Respondent respondent) {
+        rpc.serve(Rpc.Subject.OPERATIONS, respondent);
+    }
 }

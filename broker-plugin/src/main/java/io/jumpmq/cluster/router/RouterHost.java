@@ -6,6 +6,7 @@ import io.jumpmq.broker.Routers;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.cluster.RouterState;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -161,6 +162,11 @@ public final class RouterHost implements Routers, AutoCloseable {
     @Override
     public CompletableFuture<List<RouterState>> list() {
         return listing.list();
+    }
+
+    @Override
+    public List<MemberState> peers() {
+        return endpoint.routers();
     }
 
     @Override

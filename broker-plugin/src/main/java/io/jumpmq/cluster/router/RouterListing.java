@@ -20,6 +20,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -114,19 +116,15 @@ final class RouterListing {
                         Math.max(0, index - report.appliedIndex)));
             }
         }
-        return withoutReplaced(states);
+        return withoutReplaced(states, RouterState::name, state -> state.health() != Health.DOWN)
+                .sorted(Comparator.comparing(RouterState::name).thenComparing(RouterState::address))
+                .toList();
     }
 
     /** A router that has restarted at another address is a new member, and its old record is of no interest. */
-    private static List<RouterState> withoutReplaced(List<RouterState> states) {
-        Set<String> running = states.stream()
-                .filter(state -> state.health() != Health.DOWN)
-                .map(RouterState::name)
-                .collect(Collectors.toSet());
-        return states.stream()
-                .filter(state -> state.health() != Health.DOWN || !running.contains(state.name()))
-                .sorted(Comparator.comparing(RouterState::name).thenComparing(RouterState::address))
-                .toList();
+    static <R> Stream<R> withoutReplaced(List<R> routers, Function<R, String> name, Predicate<R> isRunning) {
+        Set<String> running = routers.stream().filter(isRunning).map(name).collect(Collectors.toSet());
+        return routers.stream().filter(isRunning.or(router -> !running.contains(name.apply(router))));
     }
 
     /** Any thread; null if the catalog's loop is too busy to answer. */

@@ -220,6 +220,11 @@ public final class RouterNode implements Routers, AutoCloseable {
     }
 
     @Override
+    public List<MemberState> peers() {
+        return following().endpoint.routers();
+    }
+
+    @Override
     public @Nullable Figures figures() {
         return following().listing.figures();
     }

@@ -128,7 +128,7 @@ public final class AccessResources {
         map.put("default_queue_type", vhost.defaultQueueType().isEmpty() ? "undefined" : vhost.defaultQueueType());
         map.put("metadata", metadata(vhost));
         map.put("tracing", vhost.isTraced());
-        map.put("cluster_state", Map.of(node.name(), "running"));
+        map.put("cluster_state", node.broker().routers().isRouter() ? Map.of() : Map.of(node.name(), "running"));
         statistics.describe(map, vhost, connections, ranges);
         return map;
     }

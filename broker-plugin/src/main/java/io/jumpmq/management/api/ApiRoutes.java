@@ -19,12 +19,13 @@ public final class ApiRoutes {
     public static void addRunning(
             Routes routes, Node node, Statistics statistics, Control control, ExecutorService parts) {
         ScatterGather gathering = new ScatterGather(node, parts);
+        ScatterGather withRouters = gathering.withRouters();
         OperatorChannel channel = new OperatorChannel(node.broker());
         new OverviewResources(node, gathering, statistics).addTo(routes);
         new HealthResources(node, channel).addTo(routes);
-        new ConnectionResources(node, gathering, statistics).addTo(routes);
-        new ExchangeResources(node, gathering, statistics, channel, node.format()).addTo(routes);
-        QueueDocuments queues = new QueueDocuments(node, gathering, statistics, channel);
+        new ConnectionResources(node, withRouters, statistics).addTo(routes);
+        new ExchangeResources(node, withRouters, statistics, channel, node.format()).addTo(routes);
+        QueueDocuments queues = new QueueDocuments(node, withRouters, statistics, channel);
         new QueueResources(queues, channel).addTo(routes);
         new MemberResources(node, gathering).addTo(routes);
         new HomeResources(node).addTo(routes);
@@ -34,7 +35,7 @@ public final class ApiRoutes {
         new PeekResources(node, gathering).addTo(routes);
         new QuorumChecks(node).addTo(routes);
         new BindingResources(node).addTo(routes);
-        new AccessResources(node, gathering, statistics).addTo(routes);
+        new AccessResources(node, withRouters, statistics).addTo(routes);
         new TopicPermissionResources(node).addTo(routes);
         new UserLimitResources(node).addTo(routes);
         new PolicyResources().addTo(routes);

@@ -38,7 +38,9 @@ final class OverviewResources {
     }
 
     void addTo(Routes routes) {
-        routes.get("/overview", gathering.all("/overview", this::overview, Listing::ofPart, this::together))
+        routes.get(
+                        "/overview",
+                        gathering.withRouters().all("/overview", this::overview, Listing::ofPart, this::together))
                 .get("/nodes", gathering.all("/nodes", this::nodes, Listing::ofPart, this::withTheAbsent))
                 .get("/nodes/{name}", ofNode("/nodes/{name}", this::node))
                 .get("/nodes/{name}/memory", ofNode("/nodes/{name}/memory", call -> Map.of("memory", memory())))
@@ -110,8 +112,13 @@ final class OverviewResources {
                         List.of("message_stats", "churn_rates", "queue_totals", "object_totals", "message_drops")) {
                     whole.put(counted, ClusterTotals.of(whole.get(counted), other.get(counted)));
                 }
+                boolean isNode = node.broker()
+                                .catalog()
+                                .cluster()
+                                .member(part.from().member().id())
+                        != null;
                 for (String list : List.of("listeners", "contexts")) {
-                    if (whole.get(list) != null) {
+                    if (whole.get(list) != null && isNode) {
                         List<Object> all = new ArrayList<>(Listing.maps(whole.get(list)));
                         all.addAll(Listing.maps(other.get(list)));
                         whole.put(list, all);

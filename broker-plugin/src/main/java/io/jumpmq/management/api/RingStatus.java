@@ -38,7 +38,9 @@ final class RingStatus {
     RingStatus(Node node, ScatterGather gathering, QueueDocuments queues, Function<Call, ConsistentHashRouter> router) {
         this.node = node;
         this.queues = queues;
-        this.counts = gathering.each("traffic of a ring", call -> Answer.of(RingTraffic.part(router.apply(call))));
+        this.counts = gathering
+                .withRouters()
+                .each("traffic of a ring", call -> Answer.of(RingTraffic.part(router.apply(call))));
     }
 
     /** The destinations are in the order of {@link RingState#weights}. */

@@ -27,6 +27,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +43,9 @@ final class ScatterGather {
 
     private final Node node;
     private final Cluster cluster;
-    private final Map<String, Function<Call, Answer>> parts = new ConcurrentHashMap<>();
+    private final Map<String, Function<Call, Answer>> parts;
+    private final RouterRequests routerRequests;
+    private final boolean asksRouters;
 
     /**
      * A node's part.
@@ -55,6 +58,9 @@ final class ScatterGather {
     ScatterGather(Node node, Executor threads) {
         this.node = node;
         this.cluster = node.cluster();
+        this.parts = new ConcurrentHashMap<>();
+        this.routerRequests = new RouterRequests();
+        this.asksRouters = false;
         cluster.answerWith(question -> {
             CompletableFuture<byte[]> answer = new CompletableFuture<>();
             try {
@@ -72,18 +78,31 @@ final class ScatterGather {
         });
     }
 
+    private ScatterGather(ScatterGather ofNodes) {
+        this.node = ofNodes.node;
+        this.cluster = ofNodes.cluster;
+        this.parts = ofNodes.parts;
+        this.routerRequests = ofNodes.routerRequests;
+        this.asksRouters = true;
+    }
+
+    /** One that also asks the routers, for clients and their traffic. Their parts follow those of the nodes. */
+    ScatterGather withRouters() {
+        return new ScatterGather(this);
+    }
+
     // What is asked of all.
 
     /** The parts of all nodes, in the order of their names. */
     Function<Call, List<Part>> each(String name, Function<Call, Answer> part) {
         parts.put(name, part);
-        return call -> gather(name, part, call, cluster.members());
+        return call -> gather(name, part, call);
     }
 
     /** Has something done on all nodes that can be reached. */
     Consumer<Call> everywhere(String name, Function<Call, Answer> part) {
         parts.put(name, part);
-        return call -> gather(name, part, call, cluster.members());
+        return call -> gather(name, part, call);
     }
 
     /** One answer of all nodes' parts. {@code merge} is handed what the user asks for, and the parts in the order of the nodes' names. */
@@ -93,12 +112,7 @@ final class ScatterGather {
             Function<Call, Call> asked,
             BiFunction<Call, List<Part>, Answer> merge) {
         parts.put(name, part);
-        return call -> {
-            List<MemberState> members = cluster.members();
-            return members.size() == 1
-                    ? part.apply(call)
-                    : merge.apply(call, gather(name, part, asked.apply(call), members));
-        };
+        return call -> isAlone() ? part.apply(call) : merge.apply(call, gather(name, part, asked.apply(call)));
     }
 
     /** A list of what the nodes have. */
@@ -131,7 +145,7 @@ final class ScatterGather {
             try {
                 return part.apply(call);
             } catch (HttpError e) {
-                if (e.status() != NOT_FOUND || cluster.members().size() == 1) {
+                if (e.status() != NOT_FOUND || isAlone()) {
                     throw e;
                 }
                 return anyOther(name, call);
@@ -140,10 +154,8 @@ final class ScatterGather {
     }
 
     private Answer anyOther(String name, Call call) {
-        List<CompletableFuture<Reply>> replies = others(cluster.members()).stream()
-                .map(member -> ask(member, name, call))
-                .toList();
-        for (CompletableFuture<Reply> future : replies) {
+        for (CompletableFuture<Reply> future :
+                scatter(name, call, cluster.members(), routers()).values()) {
             Reply reply = await(future);
             if (reply != null && reply.status != NOT_FOUND) {
                 return reply.answer();
@@ -202,17 +214,37 @@ final class ScatterGather {
                 .toList();
     }
 
-    private List<Part> gather(String name, Function<Call, Answer> part, Call call, List<MemberState> members) {
+    private List<MemberState> routers() {
+        return asksRouters ? others(node.broker().routers().peers()) : List.of();
+    }
+
+    private boolean isAlone() {
+        return cluster.members().size() == 1 && routers().isEmpty();
+    }
+
+    private Map<NodeId, CompletableFuture<Reply>> scatter(
+            String name, Call call, List<MemberState> members, List<MemberState> routers) {
         Map<NodeId, CompletableFuture<Reply>> replies = new LinkedHashMap<>();
         others(members).forEach(member -> replies.put(member.member().id(), ask(member, name, call)));
+        if (!routers.isEmpty()) {
+            replies.putAll(routerRequests.send(routers, router -> ask(router, name, call)));
+        }
+        return replies;
+    }
+
+    private List<Part> gather(String name, Function<Call, Answer> part, Call call) {
+        List<MemberState> members = cluster.members();
+        List<MemberState> routers = routers();
+        Map<NodeId, CompletableFuture<Reply>> replies = scatter(name, call, members, routers);
         Answer own = part.apply(call);
         List<Part> all = new ArrayList<>();
-        for (MemberState member : members) {
+        for (MemberState member :
+                Stream.concat(members.stream(), routers.stream()).toList()) {
             CompletableFuture<Reply> future = replies.get(member.member().id());
-            if (future == null) {
+            if (member.member().id().equals(cluster.self())) {
                 all.add(new Part(member, own.document()));
             } else {
-                Reply reply = await(future);
+                Reply reply = future == null ? null : await(future);
                 all.add(new Part(member, reply == null || reply.status != OK ? null : reply.document));
             }
         }

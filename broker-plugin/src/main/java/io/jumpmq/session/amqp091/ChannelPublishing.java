@@ -106,7 +106,7 @@ final class ChannelPublishing {
         if (channel.isOpen()) {
             connection.during(Method.BasicPublish.ID);
             Target to = target();
-            publish(to, message, to.version == before.version ? queues : publisher.route(to.exchange, message));
+            publish(to, message, to.version == before.version ? queues : publisher.reroute(to.exchange, message));
         }
     }
 
@@ -199,7 +199,7 @@ final class ChannelPublishing {
         // The default exchange knows queues by their names, too: those that came since as well.
         QueuePort[] queues = exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
                         || !publisher.mayKeepRoute(exchange, message, routingVersion)
-                ? publisher.route(exchange, message)
+                ? publisher.reroute(exchange, message)
                 : named(names, message);
         commit.sent();
         if (queues.length > 0) {
@@ -224,7 +224,7 @@ final class ChannelPublishing {
                 .collect(Collectors.toCollection(LinkedHashSet::new));
         ExchangeRecord exchange = connection.vhost().exchange(message.exchange());
         if (queues.size() < names.size() && exchange != null) {
-            queues.addAll(List.of(publisher.route(exchange, message)));
+            queues.addAll(List.of(publisher.reroute(exchange, message)));
         }
         return queues.toArray(QueuePort[]::new);
     }

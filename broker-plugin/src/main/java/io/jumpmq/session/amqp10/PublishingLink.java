@@ -187,7 +187,8 @@ final class PublishingLink implements LinkMachine {
         String key = to.key() == null ? published.subject() : to.key();
         Message message =
                 new Message(where.exchange.name(), encoded(key), shared(published.header()), published.body());
-        QueuePort[] queues = route(where, message);
+        requireTopics(where, message);
+        QueuePort[] queues = publisher.route(where.exchange, message);
         if (gate.blocks(queues)) {
             gate.park(new ParkedMessage(delivery, message, where, queues));
         } else {
@@ -204,11 +205,10 @@ final class PublishingLink implements LinkMachine {
         topUp();
     }
 
-    private QueuePort[] route(Destination where, Message message) {
+    private static void requireTopics(Destination where, Message message) {
         if (where.topics != null) {
             where.topics.requireTopics(where.exchange, message);
         }
-        return publisher.route(where.exchange, message);
     }
 
     /** A message that arrived during an alarm. It is published afterwards even if the client has detached the link by then. */
@@ -235,7 +235,8 @@ final class PublishingLink implements LinkMachine {
             try {
                 if (where.version != session.connection().routingVersion()) {
                     where = destination(where.name);
-                    queues = route(where, message);
+                    requireTopics(where, message);
+                    queues = publisher.reroute(where.exchange, message);
                 }
                 if (gate.isAlarmFor(queues)) {
                     return false;

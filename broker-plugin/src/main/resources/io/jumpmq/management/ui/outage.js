@@ -64,11 +64,25 @@ export function clusterBanner(cluster) {
     );
 }
 
-/** Says which nodes are missing from the counts beside it. */
+/** A banner if routers are down. */
+export function routersBanner(routers) {
+    const names = routers.filter(isDown).map(router => router.name);
+    return (
+        names.length > 0 &&
+        outageBanner(
+            "routers",
+            names.length === 1 ? `Router ${names[0]} is down.` : `Routers ${someOf(names)} are down.`,
+            "Check the process and its network. ",
+            h("a", { href: href("routers") }, "All routers"),
+        )
+    );
+}
+
+/** Says which nodes and routers are missing from the counts beside it. */
 export function incomplete(unanswered) {
     return (
         unanswered.length > 0 &&
-        h("p", { class: "verdict" }, badge("incomplete", "change"), ` No response from ${unanswered.join(", ")}: the counts cover the other nodes only.`)
+        h("p", { class: "verdict" }, badge("incomplete", "change"), ` No response from ${someOf(unanswered)}: not counted.`)
     );
 }
 

@@ -5,7 +5,7 @@ import { h, patch } from "./dom.js";
 import { DropTable } from "./drops.js";
 import { count, rate } from "./format.js";
 import { nodesTable } from "./nodes.js";
-import { incomplete, ringsBanner } from "./outage.js";
+import { incomplete, ringsBanner, routersBanner } from "./outage.js";
 import { card, table } from "./parts.js";
 import { href } from "./routes.js";
 
@@ -58,9 +58,13 @@ export function overviewPage(view) {
         card("Listeners", listeners),
     );
     view.live(async () => {
-        const [overview, rings] = await Promise.all([view.get(["overview"], span.query()), view.get(["rings"])]);
+        const [overview, rings, routers] = await Promise.all([
+            view.get(["overview"], span.query()),
+            view.get(["rings"]),
+            view.has("administrator", "monitoring") ? view.get(["routers"]) : [],
+        ]);
         const dropped = overview.message_drops && Object.values(overview.message_drops).reduce((sum, total) => sum + total, 0);
-        patch(outage, ringsBanner(rings), incomplete(overview.unanswered_nodes));
+        patch(outage, ringsBanner(rings), routersBanner(routers), incomplete(overview.unanswered_nodes));
         patch(drops, dropTable.next(overview));
         const stats = overview.message_stats ?? {};
         patch(identity, `${overview.cluster_name} · ${overview.product_name ?? "JumpMQ"} ${overview.product_version ?? ""}`);

@@ -25,4 +25,11 @@ class KeySampleUnionTest {
         assertThat(complete.union(partial).distinct()).isCloseTo(200_000, withinPercentage(5));
         assertThat(partial.union(complete).distinct()).isCloseTo(200_000, withinPercentage(5));
     }
+
+    @Test
+    void aUnionIsNoLargerThanOneSample() {
+        KeySample.Snapshot union = sampleOf(1, 15_000).union(sampleOf(15_001, 30_000));
+        assertThat(union.hashes().length).isLessThanOrEqualTo(KeySample.MAX_KEYS);
+        assertThat(union.distinct()).isCloseTo(30_000, withinPercentage(5));
+    }
 }

@@ -1,0 +1,50 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.node.NodeId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Sends a request to the routers, which may be many and distant, at a bounded cost to the caller. Any thread. */
+final class RouterRequests {
+    static final int MAX_ROUTERS = 100;
+
+    private static final long TIMEOUT_MILLIS = 3_000;
+
+    /** The wait for a router that missed its last request, so that it does not slow down every page. */
+    private static final long RETRY_TIMEOUT_MILLIS = 100;
+
+    private final Set<NodeId> silent = ConcurrentHashMap.newKeySet();
+
+    /** The replies of the first {@value #MAX_ROUTERS} reachable routers. A late reply fails. */
+    <R> Map<NodeId, CompletableFuture<R>> send(
+            List<MemberState> routers, Function<MemberState, CompletableFuture<R>> request) {
+        Map<NodeId, CompletableFuture<R>> replies = new HashMap<>();
+        routers.stream().filter(MemberState::isReachable).limit(MAX_ROUTERS).forEach(router -> {
+            NodeId id = router.member().id();
+            replies.put(id, withTimeout(id, request.apply(router)));
+        });
+        silent.retainAll(replies.keySet());
+        return replies;
+    }
+
+    private <R> CompletableFuture<R> withTimeout(NodeId router, CompletableFuture<R> reply) {
+        return reply.thenApply(answer -> {
+                    silent.remove(router);
+                    return answer;
+                })
+                .copy() // A timeout must not cancel the step above: a late reply ends the silence too.
+                .orTimeout(silent.contains(router) ? RETRY_TIMEOUT_MILLIS : TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .whenComplete((answer, failure) -> {
+                    if (failure != null) {
+                        silent.add(router);
+                    }
+                });
+    }
+}
