@@ -8,6 +8,7 @@ import io.jumpmq.ring.DestinationCodec;
 import io.jumpmq.ring.RingSnapshot;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.text.JsonErrors;
 import io.jumpmq.text.TextException;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
@@ -48,7 +49,7 @@ final class RingFile {
         } catch (JsonProcessingException e) {
             throw new UsageException(file + " is not a ring file: "
                     + (e.getLocation() == null ? "" : "line " + e.getLocation().getLineNr() + ": ")
-                    + firstLine(e.getOriginalMessage()));
+                    + JsonErrors.reason(e.getOriginalMessage()));
         } catch (TextException | IllegalArgumentException e) {
             throw new UsageException(file + " is not a ring file: " + e.getMessage());
         } catch (IOException e) {
@@ -187,9 +188,5 @@ final class RingFile {
     private static String abbreviated(JsonNode node) {
         String text = node.toString();
         return text.length() <= 60 ? text : text.substring(0, 60) + "…";
-    }
-
-    private static String firstLine(String text) {
-        return text.lines().findFirst().orElse("");
     }
 }

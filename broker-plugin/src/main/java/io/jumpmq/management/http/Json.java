@@ -9,9 +9,9 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.jumpmq.text.JsonErrors;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
 import java.io.IOException;
@@ -95,9 +95,7 @@ public final class Json {
         } catch (JsonProcessingException e) {
             JsonLocation at = e.getLocation();
             String place = at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr();
-            String cause = e instanceof MismatchedInputException
-                    ? "more text follows the end of the document"
-                    : e.getOriginalMessage();
+            String cause = JsonErrors.reason(e.getOriginalMessage());
             throw new IllegalArgumentException("invalid JSON" + place + ": " + cause, e);
         }
     }
