@@ -9,9 +9,13 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The ring of an exchange of a running broker. */
 final class LiveRing {
+    /** The statuses with which versions of RabbitMQ answer a path that they lack. */
+    private static final Set<Integer> UNKNOWN_ROUTE = Set.of(400, 404, 405, 406);
+
     private final ManagementClient client;
     private final String vhost;
     private final String exchange;
@@ -149,10 +153,27 @@ final class LiveRing {
         try {
             return client.get(path);
         } catch (ManagementException e) {
+            if (UNKNOWN_ROUTE.contains(e.status()) && isRabbitMq()) {
+                throw new RefusedException(client.base() + " is RabbitMQ, whose HTTP API has no rings. Run"
+                        + " `rabbitmq-diagnostics consistent_hash_exchange_ring_state " + Shell.quote(exchange) + " -p "
+                        + Shell.quote(vhost)
+                        + " --formatter json > ring.json`, and pass --file ring.json");
+            }
             throw e.isNotFound()
                     ? new RefusedException("there is no " + kind + " '" + name + "' in virtual host '" + vhost + "' at "
                             + client.base())
                     : e;
+        }
+    }
+
+    private boolean isRabbitMq() {
+        try {
+            return client.get(ManagementClient.path("overview"))
+                    .path("product_name")
+                    .asText()
+                    .contains("RabbitMQ");
+        } catch (ManagementException e) {
+            return false; // The caller reports its own failure.
         }
     }
 

@@ -121,16 +121,29 @@ final class LiveUniformity {
             channel.queueDeclare(queue, true, false, false, null);
             if (channel.messageCount(queue) > 0) {
                 throw new UsageException(queue + " is not empty, which would distort the counts; use dedicated queues,"
-                        + " or delete the queues and their messages with --reset first");
+                        + " or delete the exchange, the queues and their messages with: " + resetCommand());
             }
         }
         console.complain("binding queues to exchange '" + exchange + "', replacing their existing weights: "
                 + weights.entrySet().stream()
                         .map(queue -> queue.getKey() + "=" + queue.getValue())
                         .collect(joining(", ")));
+        Object product = channel.getConnection().getServerProperties().get("product");
         for (Map.Entry<String, Integer> queue : weights.entrySet()) {
-            channel.queueBind(queue.getKey(), exchange, Integer.toString(queue.getValue()));
+            String weight = queue.getValue().toString();
+            channel.queueBind(queue.getKey(), exchange, weight);
+            if (!"JumpMQ".equals(String.valueOf(product))) {
+                // RabbitMQ ignores the weight of a second binding, but any unbind takes the queue off the ring.
+                channel.queueUnbind(queue.getKey(), exchange, weight);
+                channel.queueBind(queue.getKey(), exchange, weight);
+            }
         }
+    }
+
+    private String resetCommand() {
+        String broker = uri == null ? "" : " --uri " + Shell.quote(uri.replaceFirst("(//[^:/]*):.*@", "$1:PASSWORD@"));
+        return "jumpmq uniformity" + broker + " --exchange " + Shell.quote(RingArguments.given(exchange)) + " --queues "
+                + Shell.quote(String.join(",", queues)) + " --reset";
     }
 
     /** Different keys, so that no key counts twice. */
@@ -170,13 +183,14 @@ final class LiveUniformity {
         }
     }
 
-    private static Uniformity analyze(Channel channel, Map<String, Integer> weights, double alpha) throws IOException {
+    private Uniformity analyze(Channel channel, Map<String, Integer> weights, double alpha) throws IOException {
         List<String> names = new ArrayList<>(weights.keySet());
         long[] counts = new long[names.size()];
         for (int i = 0; i < counts.length; i++) {
             counts[i] = channel.messageCount(names.get(i));
         }
         return Uniformity.of(
+                load == null ? Uniformity.Unit.MESSAGES : Uniformity.Unit.KEYS,
                 names,
                 counts,
                 weights.values().stream().mapToInt(Integer::intValue).toArray(),

@@ -46,8 +46,8 @@ final class RingPreviewCommand implements Callable<Integer> {
     public Integer call() {
         WantedWeights wanted = WantedWeights.of(file, arguments, weights);
         if (file != null) {
-            console.print(RingReport.plan(
-                    file.toString(), RingArguments.plan(RingFile.read(file), wanted.weights()), format));
+            RingPlan<String> plan = RingArguments.plan(RingFile.read(file), wanted.weights());
+            console.print(RingReport.planOfFile(file.toString(), plan, wanted.weights(), format));
             return JumpMqCommand.OK;
         }
         LiveRing ring = broker.ring(wanted.exchange());

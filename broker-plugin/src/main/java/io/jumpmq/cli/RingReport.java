@@ -6,6 +6,7 @@ import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingCommand;
 import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
+import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -137,6 +138,10 @@ final class RingReport {
     }
 
     static String plan(String title, RingPlan<String> plan) {
+        return plan(title, plan, movement(plan.change(), ""));
+    }
+
+    private static String plan(String title, RingPlan<String> plan, String movement) {
         RingState<String> before = plan.change().before();
         RingState<String> after = plan.change().after();
         StringBuilder text = new StringBuilder(head(title, before));
@@ -149,8 +154,27 @@ final class RingReport {
                 .forEach(command -> text.append("  ").append(line(command)).append('\n'));
         return text.append('\n')
                 .append(comparison(before, after))
-                .append(movement(plan.change()))
+                .append(movement)
                 .toString();
+    }
+
+    /** A plan for a file. A ring with RabbitMQ's algorithm may run there, so it also gets RabbitMQ's movement. */
+    static String planOfFile(String title, RingPlan<String> plan, List<String> weights, Format format) {
+        RingState<String> before = plan.change().before();
+        if (before.algorithm() != HashAlgorithm.RABBITMQ || before.bucketCount() == 0) {
+            return plan(title, plan, format);
+        }
+        RingChange<String> onRabbitMq = RabbitMqRingState.change(before, RingArguments.weights(weights));
+        if (format == Format.json) {
+            Map<String, Object> json = json(plan.change(), plan.commands());
+            json.put("rabbitmq", json(onRabbitMq, null));
+            return Json.pretty(json);
+        }
+        return plan(
+                title,
+                plan,
+                movement(plan.change(), " on JumpMQ")
+                        + movement(onRabbitMq, " on RabbitMQ, by unbinding and binding in the order given"));
     }
 
     /** A plan, and what the ring that it starts from is on each node. */
@@ -171,7 +195,7 @@ final class RingReport {
         if (RingFile.digest(before).equals(RingFile.digest(after))) {
             return "Both rings route every key identically (digest " + RingFile.digest(before) + ").\n";
         }
-        return comparison(before, after) + movement(change);
+        return comparison(before, after) + movement(change, "");
     }
 
     static Map<String, Object> json(RingState<String> state) {
@@ -264,9 +288,9 @@ final class RingReport {
         return text.toString();
     }
 
-    private static String movement(RingChange<String> change) {
+    private static String movement(RingChange<String> change, String where) {
         Movement<String> movement = change.movement();
-        StringBuilder text = new StringBuilder("\n" + percent(movement.total()) + " of all keys move\n");
+        StringBuilder text = new StringBuilder("\n" + percent(movement.total()) + " of all keys move" + where + "\n");
         List<Movement.Flow<String>> flows = movement.flows();
         if (flows.isEmpty()) {
             return text.toString();

@@ -79,7 +79,7 @@ final class RingSetCommand implements Callable<Integer> {
             if (!dryRun) {
                 RingFile.write(file, plan.change().after());
             }
-            console.print(RingReport.plan(file.toString(), plan, format));
+            console.print(RingReport.planOfFile(file.toString(), plan, wanted.weights(), format));
             return JumpMqCommand.OK;
         }
         if (algorithm != null) {

@@ -2,13 +2,14 @@ package io.jumpmq.cli;
 
 import io.jumpmq.metrics.ChiSquared;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Do keys spread over destinations as their shares say? Pearson's chi-squared test over distinct keys: the same key
  * always goes to the same place, so a repeated one tells nothing new.
  *
  * @param destinations at least two
- * @param keys distinct keys in all
+ * @param keys distinct keys, or messages, in all
  * @param repeated keys that came again, and were not counted
  * @param statistic Σ (observed − expected)² / expected
  * @param pValue the probability of so large a statistic if the shares are true
@@ -17,6 +18,7 @@ import java.util.List;
  * @param alpha the level below which a p-value is a no
  */
 record Uniformity(
+        Unit unit,
         List<Destination> destinations,
         long keys,
         long repeated,
@@ -27,6 +29,17 @@ record Uniformity(
         double maxToMean,
         double alpha) {
 
+    /** What was counted. Messages that were found in queues may repeat their keys. */
+    enum Unit {
+        KEYS,
+        MESSAGES;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
     /** Where keys went, and how many of them should have. */
     record Destination(String name, long observed, double expected) {}
 
@@ -36,6 +49,10 @@ record Uniformity(
      * @throws UsageException when there are too few destinations or keys for an answer
      */
     static Uniformity of(List<String> names, long[] counts, int[] weights, long repeated, double alpha) {
+        return of(Unit.KEYS, names, counts, weights, repeated, alpha);
+    }
+
+    static Uniformity of(Unit unit, List<String> names, long[] counts, int[] weights, long repeated, double alpha) {
         if (names.size() < 2) {
             throw new UsageException("the test needs at least two destinations");
         }
@@ -49,8 +66,9 @@ record Uniformity(
         }
         long needed = (long) Math.ceil(ChiSquared.MIN_EXPECTED * buckets / min);
         if (keys < needed) {
-            throw new UsageException("too few keys: " + keys + " distinct; this test needs " + needed
-                    + ", so that every destination expects " + (int) ChiSquared.MIN_EXPECTED);
+            throw new UsageException(
+                    "too few " + unit + ": " + keys + (unit == Unit.KEYS ? " distinct" : "") + "; this test needs "
+                            + needed + ", so that every destination expects " + (int) ChiSquared.MIN_EXPECTED);
         }
         Destination[] destinations = new Destination[counts.length];
         for (int i = 0; i < counts.length; i++) {
@@ -58,6 +76,7 @@ record Uniformity(
         }
         ChiSquared test = ChiSquared.of(counts, weights);
         return new Uniformity(
+                unit,
                 List.of(destinations),
                 keys,
                 repeated,

@@ -35,7 +35,10 @@ final class UniformityReport {
         if (result.destinations().size() > rows) {
             text.append("and ").append(result.destinations().size() - rows).append(" more (--format json lists all)\n");
         }
-        text.append(format("%nkeys          %,d distinct", result.keys()));
+        text.append(
+                result.unit() == Uniformity.Unit.KEYS
+                        ? format("%nkeys          %,d distinct", result.keys())
+                        : format("%nmessages      %,d, whose keys may repeat", result.keys()));
         text.append(result.repeated() == 0 ? "\n" : format(", %,d repeated and not counted%n", result.repeated()));
         text.append(
                 format("chi-squared   %.2f on %d degrees of freedom%n", result.statistic(), result.degreesOfFreedom()));
@@ -52,6 +55,7 @@ final class UniformityReport {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("uniform", result.isUniform());
         json.put("alpha", result.alpha());
+        json.put("counted", result.unit().toString());
         json.put("keys", result.keys());
         json.put("repeated", result.repeated());
         json.put("chi_squared", result.statistic());
@@ -114,8 +118,9 @@ final class UniformityReport {
                 + ".off{fill:#f0883e}.expected{stroke:#e4e7eb}.small{fill:#9aa5b1}}</style>");
         lines.add(format("<text x=\"16\" y=\"26\" font-weight=\"600\">%s</text>", escaped(verdict(result))));
         lines.add(format(
-                "<text x=\"16\" y=\"46\" class=\"small\">%,d keys · chi-squared %.2f on %d · p = %s · V = %.5f · max/mean %.4f · mark: expected</text>",
+                "<text x=\"16\" y=\"46\" class=\"small\">%,d %s · chi-squared %.2f on %d · p = %s · V = %.5f · max/mean %.4f · mark: expected</text>",
                 result.keys(),
+                result.unit(),
                 result.statistic(),
                 result.degreesOfFreedom(),
                 pValue(result.pValue()),
@@ -160,9 +165,10 @@ final class UniformityReport {
     }
 
     private static String verdict(Uniformity result) {
+        String caveat = result.unit() == Uniformity.Unit.KEYS ? "" : "; repeated keys can cause this";
         return result.isUniform()
                 ? format("uniform (p ≥ %s)", result.alpha())
-                : format("not uniform (p < %s)", result.alpha());
+                : format("not uniform (p < %s)", result.alpha()) + caveat;
     }
 
     private static String pValue(double value) {

@@ -45,4 +45,25 @@ class LiveUniformityTest {
         assertThat(run.code()).isEqualTo(JumpMqCommand.REFUSED);
         assertThat(run.err().lines()).containsExactly("jumpmq: " + uri + ": NOT_FOUND - no queue 'a' in vhost '/'");
     }
+
+    @Test
+    void analyzeCountsMessagesAndNotKeys() {
+        assertThat(run("--queues a=1,b=1 --load 300").out()).contains("300 distinct");
+        assertThat(run("--queues a=1,b=9 --analyze").out())
+                .contains("messages      300", "repeated keys can cause this")
+                .doesNotContain("distinct");
+        assertThat(run("--queues a=1,b=999 --analyze").err()).contains("too few messages: 300;");
+    }
+
+    @Test
+    void leftoverMessagesComeWithTheCommandThatRemovesThem() {
+        String load = "--queues a=1,b=1 --load 300";
+        run(load);
+        String command =
+                run(load + " --reset").err().split("with: jumpmq ", 2)[1].strip();
+        String withLogin = "uniformity --uri " + uri.replace("//", "//guest:guest@") + " --exchange x " + load;
+        assertThat(CommandLineRun.of(withLogin.split(" ")).err()).contains("//guest:PASSWORD@");
+        assertThat(CommandLineRun.of(command.split(" ")).code()).isZero();
+        assertThat(run(load).code()).isZero();
+    }
 }
