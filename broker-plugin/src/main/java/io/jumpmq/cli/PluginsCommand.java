@@ -137,21 +137,9 @@ final class PluginsCommand {
             description = "Succeeds for RabbitMQ plugins whose function is built in, and exits with 2 for any other."
                     + " Changes nothing and needs no running node.",
             mixinStandardHelpOptions = true)
-    @SuppressWarnings("UnusedVariable") // Setup scripts pass these options, which have no effect here.
     int enable(
             @Parameters(paramLabel = "NAME", arity = "1..*", description = "The plugin names.") List<String> names,
-            @Option(names = "--offline", description = "No effect.") boolean offline,
-            @Option(names = "--online", description = "No effect.") boolean online,
-            @Option(
-                            names = {"-n", "--node"},
-                            paramLabel = "NODE",
-                            defaultValue = "",
-                            description = "No effect.")
-                    String node,
-            @Option(
-                            names = {"-q", "--quiet", "-s", "--silent"},
-                            description = "Print only errors.")
-                    boolean quiet) {
+            @Mixin SwitchOptions options) {
         List<String> others =
                 names.stream().filter(name -> !BUILT_IN.contains(name)).toList();
         if (!others.isEmpty()) {
@@ -159,10 +147,54 @@ final class PluginsCommand {
                     + ": not built in, and JumpMQ cannot run RabbitMQ plugins (built in: " + String.join(", ", BUILT_IN)
                     + "); to add a JumpMQ plugin, put its jar into the server's --plugins-dir and restart the server");
         }
-        if (!quiet) {
+        if (!options.quiet) {
             names.forEach(name -> console.print("Plugin " + name + " is built in; there is nothing to enable.\n"));
         }
         return JumpMqCommand.OK;
+    }
+
+    @Command(
+            name = "disable",
+            description =
+                    "Accepts the names of RabbitMQ plugins, and warns that built-in ones stay enabled. Exits with 2"
+                            + " for any other name. Changes nothing and needs no running node.",
+            mixinStandardHelpOptions = true)
+    int disable(
+            @Parameters(paramLabel = "NAME", arity = "1..*", description = "The plugin names.") List<String> names,
+            @Mixin SwitchOptions options) {
+        for (String name : names) {
+            if (BUILT_IN.contains(name)) {
+                // Not an error: by default, Ansible disables every plugin that a playbook does not name.
+                console.err().println("Warning: plugin " + name + " is built in and stays enabled.");
+            } else if (!name.startsWith("rabbitmq_")) {
+                throw new UsageException("cannot disable " + name
+                        + ": remove its jar from the server's --plugins-dir and restart the server");
+            } else if (!options.quiet) {
+                console.print("Plugin " + name + " is not part of JumpMQ; there is nothing to disable.\n");
+            }
+        }
+        return JumpMqCommand.OK;
+    }
+
+    /** The options that setup scripts pass to enable and disable. */
+    static final class SwitchOptions {
+        @Option(names = "--offline", description = "No effect.")
+        boolean offline;
+
+        @Option(names = "--online", description = "No effect.")
+        boolean online;
+
+        @Option(
+                names = {"-n", "--node"},
+                paramLabel = "NODE",
+                defaultValue = "",
+                description = "No effect.")
+        String node = "";
+
+        @Option(
+                names = {"-q", "--quiet", "-s", "--silent"},
+                description = "Print only errors and warnings.")
+        boolean quiet;
     }
 
     private static Pattern compiled(String pattern) {

@@ -24,4 +24,21 @@ class PluginsEnableTest {
         assertThat(run.err()).contains("cannot enable rabbitmq_shovel: not built in");
         assertThat(run.out()).isEmpty();
     }
+
+    @Test
+    void disablingABuiltInPluginWarnsThatItStays() {
+        CommandLineRun run =
+                CommandLineRun.of("plugins", "disable", "-q", "--online", "rabbitmq_prometheus", "rabbitmq_shovel");
+
+        assertThat(run.code()).isZero();
+        assertThat(run.err().strip()).isEqualTo("Warning: plugin rabbitmq_prometheus is built in and stays enabled.");
+    }
+
+    @Test
+    void aJarCannotBeDisabled() {
+        CommandLineRun run = CommandLineRun.of("plugins", "disable", "sticky-exchange");
+
+        assertThat(run.code()).isEqualTo(JumpMqCommand.USAGE);
+        assertThat(run.err()).contains("remove its jar");
+    }
 }

@@ -22,6 +22,7 @@ final class CheckVerbs {
 
     static void addTo(Map<String, Verb> all) {
         all.put("check_running", new Verb("check_running", 0, 0, CheckVerbs::checkRunning));
+        all.put("node_health_check", new Verb("node_health_check", 0, 0, CheckVerbs::checkRunning));
         all.put("check_alarms", new Verb("check_alarms", 0, 0, CheckVerbs::checkAlarms));
         all.put("check_local_alarms", new Verb("check_local_alarms", 0, 0, CheckVerbs::checkLocalAlarms));
         all.put("alarms", new Verb("alarms", 0, 0, CheckVerbs::checkAlarms));
@@ -107,7 +108,7 @@ final class CheckVerbs {
         List<String> found = overview.listeners().stream()
                 .map(listener -> listener.path(field).asText())
                 .toList();
-        if (!found.contains(wanted)) {
+        if (!listens(ctl, field, wanted)) {
             throw new CtlException(
                     CtlException.UNAVAILABLE,
                     ctl.line(
@@ -115,6 +116,19 @@ final class CheckVerbs {
                             field, wanted, node, field, String.join(", ", found)));
         }
         ctl.say("A listener for " + field + " " + wanted + " is running on node " + node + ".");
+    }
+
+    /** Asks the node's health check, which knows the aliases of protocols. */
+    private static boolean listens(CtlCommand ctl, String field, String wanted) {
+        try {
+            ctl.client().get(ManagementClient.path("health", "checks", field + "-listener", wanted));
+            return true;
+        } catch (ManagementException e) {
+            if (e.document().has("missing")) {
+                return false;
+            }
+            throw e;
+        }
     }
 
     private static void checkCertificates(CtlCommand ctl, List<String> arguments) {

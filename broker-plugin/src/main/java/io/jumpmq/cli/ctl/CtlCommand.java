@@ -3,6 +3,7 @@ package io.jumpmq.cli.ctl;
 import io.jumpmq.cli.Console;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -68,6 +69,24 @@ public final class CtlCommand extends VerbCommand {
             names = "--across-all-vhosts",
             description = "For check_for_quorum_queues_without_an_elected_leader: check all virtual hosts.")
     boolean acrossAllVhosts;
+
+    @Option(
+            names = {"-d", "--description"},
+            paramLabel = "TEXT",
+            description = "The description of a virtual host.")
+    @Nullable String description;
+
+    @Option(names = "--tags", paramLabel = "TAGS", description = "The tags of a virtual host, separated by commas.")
+    @Nullable String tags;
+
+    @Option(
+            names = "--default-queue-type",
+            paramLabel = "TYPE",
+            description = "The default queue type of a virtual host: classic or quorum.")
+    @Nullable String defaultQueueType;
+
+    @Option(names = "--pre-hashed-password", description = "The password is a hash that hash_password printed.")
+    boolean preHashedPassword;
 
     /** The command on this console. */
     public CtlCommand(Console console) {

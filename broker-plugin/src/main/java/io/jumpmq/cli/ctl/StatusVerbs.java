@@ -2,6 +2,7 @@ package io.jumpmq.cli.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.http.ManagementClient;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +33,7 @@ final class StatusVerbs {
         Overview overview = Overview.of(ctl);
         JsonNode node = overview.details(ctl);
         if (ctl.asJson()) {
-            ctl.console().print(node + "\n");
+            ctl.console().print(statusDocument(overview, node) + "\n");
             return;
         }
         ctl.banner("Status of node " + overview.node() + " ...");
@@ -64,6 +65,21 @@ final class StatusVerbs {
                         overview.document().path("object_totals").path("queues").asLong(),
                         ctl.client().get(ManagementClient.path("vhosts")).size(),
                         overview.listenerLines()));
+    }
+
+    /** The node's fields of the HTTP API, and those that scripts read from rabbitmqctl. */
+    private static JsonNode statusDocument(Overview overview, JsonNode node) {
+        ObjectNode status = node.deepCopy();
+        for (String field : List.of("product_name", "product_version", "rabbitmq_version")) {
+            status.set(field, overview.document().get(field));
+        }
+        status.put("pid", node.path("os_pid").asLong());
+        status.set("is_under_maintenance", node.get("being_drained"));
+        status.set("data_directory", node.get("db_dir"));
+        status.set("active_plugins", node.get("enabled_plugins"));
+        status.set("vm_memory_high_watermark_limit", node.get("mem_limit"));
+        status.set("listeners", MAPPER.valueToTree(overview.listeners()));
+        return status;
     }
 
     private static void awaitStartup(CtlCommand ctl, List<String> arguments) throws InterruptedException {

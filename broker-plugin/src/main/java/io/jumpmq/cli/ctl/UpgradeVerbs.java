@@ -11,6 +11,7 @@ final class UpgradeVerbs {
 
     static void addTo(Map<String, Verb> all) {
         all.put("drain", new Verb("drain", 0, 0, UpgradeVerbs::drain));
+        all.put("post_upgrade", new Verb("post_upgrade", 0, 0, UpgradeVerbs::postUpgrade));
         all.put("revive", new Verb("revive", 0, 0, UpgradeVerbs::revive));
         all.put(
                 "await_online_quorum_plus_one",
@@ -27,6 +28,11 @@ final class UpgradeVerbs {
         ctl.banner("Will put node " + NodeVerbs.node(ctl)
                 + " back into regular operating mode. The node will again serve client traffic.");
         ctl.client().post(ManagementClient.path("ctl", "revive"), Map.of());
+    }
+
+    private static void postUpgrade(CtlCommand ctl, List<String> arguments) {
+        ctl.banner("Rebalancing queue leaders ...");
+        ctl.client().post(ManagementClient.path("rebalance", "queues"), Map.of());
     }
 
     private static void awaitQuorumPlusOne(CtlCommand ctl, List<String> arguments) throws InterruptedException {

@@ -1,10 +1,13 @@
 package io.jumpmq.cli.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.security.PasswordHash;
 import io.jumpmq.text.TextStream;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -23,13 +26,16 @@ final class UserVerbs {
         all.put(
                 "authenticate_user",
                 new Verb("authenticate_user <username> [<password>]", 1, 2, UserVerbs::authenticate));
+        all.put("clear_password", new Verb("clear_password <username>", 1, 1, UserVerbs::clearPassword));
+        all.put("hash_password", new Verb("hash_password [<password>]", 0, 1, UserVerbs::hashPassword));
         all.put("set_user_tags", new Verb("set_user_tags <username> [<tag>, ...]", 1, 20, UserVerbs::setUserTags));
     }
 
     private static String password(CtlCommand ctl, List<String> arguments) {
-        if (arguments.size() > 1) {
-            return arguments.get(1);
-        }
+        return arguments.size() > 1 ? arguments.get(1) : readPassword(ctl);
+    }
+
+    private static String readPassword(CtlCommand ctl) {
         try {
             if (ctl.console().interactive()) {
                 ctl.console().err().print("Password: ");
@@ -71,7 +77,9 @@ final class UserVerbs {
         if (user(ctl, name) != null) {
             throw new CtlException(CtlException.SOFTWARE, "Error:\nUser \"" + name + "\" already exists");
         }
-        ctl.client().put(ManagementClient.path("users", name), Map.of("password", password, "tags", List.of()));
+        // Ansible passes an empty password for a user who is to have none, which an empty hash means.
+        String field = ctl.preHashedPassword || password.isEmpty() ? "password_hash" : "password";
+        ctl.client().put(ManagementClient.path("users", name), Map.of(field, password, "tags", List.of()));
         ctl.banner("Done. Don't forget to grant the user permissions to some virtual hosts: see set_permissions.");
     }
 
@@ -84,11 +92,29 @@ final class UserVerbs {
     private static void changePassword(CtlCommand ctl, List<String> arguments) {
         String password = password(ctl, arguments);
         ctl.banner("Changing password for user \"" + arguments.get(0) + "\" ...");
-        JsonNode user = require(ctl, arguments.get(0));
-        ctl.client()
-                .put(
-                        ManagementClient.path("users", arguments.get(0)),
-                        Map.of("password", password, "tags", user.path("tags")));
+        setPassword(ctl, arguments.get(0), ctl.preHashedPassword ? "password_hash" : "password", password);
+    }
+
+    private static void clearPassword(CtlCommand ctl, List<String> arguments) {
+        ctl.banner("Clearing password for user \"" + arguments.get(0) + "\" ...");
+        setPassword(ctl, arguments.get(0), "password_hash", "");
+    }
+
+    private static void setPassword(CtlCommand ctl, String name, String field, String value) {
+        JsonNode tags = require(ctl, name).path("tags");
+        ctl.client().put(ManagementClient.path("users", name), Map.of(field, value, "tags", tags));
+    }
+
+    private static void hashPassword(CtlCommand ctl, List<String> arguments) {
+        String password = arguments.isEmpty() ? readPassword(ctl) : arguments.get(0);
+        if (password.isEmpty()) {
+            throw CtlException.usage("the password must not be empty");
+        }
+        ctl.banner("Will hash provided password");
+        byte[] salt = new byte[PasswordHash.SALT_BYTES];
+        new SecureRandom().nextBytes(salt);
+        String hash = PasswordHash.of(password, salt).export();
+        ctl.print(TextNode.valueOf(hash), hash + "\n");
     }
 
     private static void authenticate(CtlCommand ctl, List<String> arguments) {

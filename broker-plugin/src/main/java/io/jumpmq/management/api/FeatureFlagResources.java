@@ -17,17 +17,43 @@ final class FeatureFlagResources {
     private static final String ENABLED = "enabled";
     private static final String UNAVAILABLE = "unavailable";
 
-    private static final List<Map<String, Object>> ALL = Stream.of(
-                    flag("classic_mirrored_queue_version", "Classic mirrored queue versions", UNAVAILABLE),
-                    flag("drop_unroutable_metric", "Unroutable messages that are dropped are counted", ENABLED),
-                    flag("empty_basic_get_metric", "Gets from empty queues are counted", ENABLED),
-                    flag("implicit_default_bindings", "Bindings to the default exchange are not stored", ENABLED),
-                    flag("maintenance_mode_status", "Maintenance mode", ENABLED),
-                    flag("quorum_queue", "Quorum queues", ENABLED),
-                    // Clients such as NServiceBus check it for at-least-once dead lettering, which RabbitMQ ties to it.
-                    flag("stream_queue", "At-least-once dead lettering; streams themselves are not supported", ENABLED),
-                    flag("user_limits", "Limits of a user's connections and channels", ENABLED),
-                    flag("virtual_host_metadata", "Descriptions and tags of virtual hosts", ENABLED))
+    /** These migrate RabbitMQ's own data structures. Playbooks enable them by name, and fail if one is not listed. */
+    private static final List<String> INTERNAL = List.of(
+            "classic_queue_type_delivery_support",
+            "direct_exchange_routing_v2",
+            "feature_flags_v2",
+            "khepri_db",
+            "listener_records_in_ets",
+            "message_containers",
+            "message_containers_deaths_v2",
+            "quorum_queue_non_voters",
+            "rabbitmq_4.0.0",
+            "rabbitmq_4.1.0",
+            "rabbitmq_4.2.0",
+            "tracking_records_in_ets");
+
+    private static final List<Map<String, Object>> ALL = Stream.concat(
+                    Stream.of(
+                            flag("classic_mirrored_queue_version", "Classic mirrored queue versions", UNAVAILABLE),
+                            flag("detailed_queues_endpoint", "The route /api/queues/detailed", ENABLED),
+                            flag("drop_unroutable_metric", "Unroutable messages that are dropped are counted", ENABLED),
+                            flag("empty_basic_get_metric", "Gets from empty queues are counted", ENABLED),
+                            flag(
+                                    "implicit_default_bindings",
+                                    "Bindings to the default exchange are not stored",
+                                    ENABLED),
+                            flag("maintenance_mode_status", "Maintenance mode", ENABLED),
+                            flag("quorum_queue", "Quorum queues", ENABLED),
+                            // Clients such as NServiceBus check it for at-least-once dead lettering, which RabbitMQ
+                            // ties to it.
+                            flag(
+                                    "stream_queue",
+                                    "At-least-once dead lettering; streams themselves are not supported",
+                                    ENABLED),
+                            flag("user_limits", "Limits of a user's connections and channels", ENABLED),
+                            flag("virtual_host_metadata", "Descriptions and tags of virtual hosts", ENABLED)),
+                    INTERNAL.stream()
+                            .map(name -> flag(name, "Internal to RabbitMQ; JumpMQ needs no migration", ENABLED)))
             .toList();
 
     void addTo(Routes routes) {

@@ -1,0 +1,87 @@
+package io.jumpmq.cli.ctl;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.management.Api;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** The verbs that Ansible and the setup scripts of containers run. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ProvisioningVerbsTest {
+    @AutoClose
+    private final JumpMq broker =
+            JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+
+    private final Api api = Api.of(broker);
+
+    private String ctl(int exitCode, String... arguments) {
+        List<String> line = new ArrayList<>(List.of("ctl", "--uri", "http://127.0.0.1:" + broker.managementPort()));
+        line.addAll(List.of(arguments));
+        CommandLineRun run = CommandLineRun.of(line.toArray(String[]::new));
+        assertThat(run.code()).as("%s: %s", line, run.err()).isEqualTo(exitCode);
+        return run.out();
+    }
+
+    @Test
+    void statusHasTheVersionAndTheMaintenanceMode() {
+        JsonNode status = Api.json(ctl(0, "status", "--formatter", "json"));
+        assertThat(status.path("rabbitmq_version").asText()).isEqualTo("3.10.8");
+        assertThat(status.path("is_under_maintenance").asText()).isEqualTo("false");
+    }
+
+    @Test
+    void theOldHealthCheckFailsWhileTheBrokerIsStopped() {
+        ctl(0, "stop_app");
+        ctl(CtlException.UNAVAILABLE, "node_health_check");
+        ctl(0, "start_app");
+        ctl(0, "node_health_check");
+    }
+
+    @Test
+    void theStepsAfterAnUpgradeSucceed() {
+        ctl(0, "enable_feature_flag", "rabbitmq_4.0.0");
+        ctl(0, "post_upgrade");
+        ctl(0, "check_protocol_listener", "amqp091");
+    }
+
+    @Test
+    void aVirtualHostGetsItsMetadata() {
+        ctl(0, "add_vhost", "shop", "--default-queue-type", "quorum", "--description", "Shop", "--tags", "a,b");
+        ctl(0, "update_vhost_metadata", "shop", "--tags", "c");
+        assertThat(ctl(0, "list_vhosts", "name", "default_queue_type", "description", "tags"))
+                .contains("shop\tquorum\tShop\t[c]");
+
+        ctl(CtlException.USAGE, "add_vhost", "absent", "--default-queue-type", "stream");
+        ctl(CtlException.DATA, "update_vhost_metadata", "absent", "--tags", "c");
+        api.get("vhosts/absent").expect(404);
+    }
+
+    @Test
+    void aHashIsSaltedAndAdmitsItsPassword() {
+        String hash = CommandLineRun.withInput("sécret\n".getBytes(UTF_8), "ctl", "-q", "hash_password")
+                .out()
+                .strip();
+        assertThat(ctl(0, "hash_password", "sécret")).doesNotContain(hash, "sécret");
+        ctl(0, "add_user", "hashed", hash, "--pre-hashed-password");
+        ctl(0, "authenticate_user", "hashed", "sécret");
+        ctl(CtlException.USAGE, "hash_password", "");
+    }
+
+    @Test
+    void aUserWithoutAPasswordCannotLogIn() {
+        ctl(0, "add_user", "certificate", "");
+        ctl(CtlException.DATA, "authenticate_user", "certificate", "");
+        ctl(0, "change_password", "certificate", "secret");
+        ctl(0, "authenticate_user", "certificate", "secret");
+        ctl(0, "clear_password", "certificate");
+        ctl(CtlException.DATA, "authenticate_user", "certificate", "secret");
+    }
+}
