@@ -59,6 +59,13 @@ public record NodeAvailability(long version, List<NodeId> down, List<Cut> cuts, 
         return isUp(a) && isUp(b) && !cuts.contains(Cut.between(a, b));
     }
 
+    /** How many of these replicas a node is connected to, its own included. */
+    long reached(NodeId from, List<Replica> replicas) {
+        return replicas.stream()
+                .filter(replica -> connects(from, replica.node()))
+                .count();
+    }
+
     /** Eligible nodes first, then drained ones, then those that are down. */
     Comparator<NodeId> bestFirst() {
         return Comparator.<NodeId, Boolean>comparing(down::contains).thenComparing(this::isDrained);

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Only a replica in sync becomes the leader, and always in a new epoch.
- *   <li>Only the leader adds a replica to the in-sync set, as long as one in that set is up.
+ *   <li>Only the leader adds a replica to the in-sync set, as long as one in that set can serve.
  *   <li>A replica in sync whose node restarts becomes a candidate, since its disk may have been set back.
  *   <li>A slow or unreachable replica leaves that set only while the minimum stays in it.
  *   <li>A replica that may have lost data leaves it in any case, unless the queue never promised a second copy.
@@ -70,11 +70,11 @@ final class ReplicaDraft {
         return replicas / 2 + 1;
     }
 
-    // What leaders and the controller ask for.
+    // What leaders, candidates and the controller ask for.
 
     void grant(ReplicaRequest request) {
         NodeId node = request.node();
-        if (!before.hasLeader()) {
+        if (!before.hasLeader() && request.kind() != ReplicaRequest.Kind.ELECT) {
             return;
         }
         switch (request.kind()) {
@@ -94,6 +94,11 @@ final class ReplicaDraft {
                 if (inSync.contains(node) && !leads(node) && isWelcome && reachesMinimum(node)) {
                     lead(node);
                     seen = request.seen();
+                }
+            }
+            case ELECT -> {
+                if (before.mayElect(node, availability)) {
+                    electFurthest(candidatesUp());
                 }
             }
             case NEW_EPOCH -> lead(leader.node());
@@ -154,10 +159,7 @@ final class ReplicaDraft {
     }
 
     private boolean reachesMinimum(NodeId node) {
-        return replicas.stream()
-                        .filter(replica -> availability.connects(node, replica.node()))
-                        .count()
-                >= minimum;
+        return availability.reached(node, replicas) >= minimum;
     }
 
     /** Rule 10: a restart looks the same whether or not the disk was set back, so it counts as a possible loss of data. */
@@ -178,27 +180,33 @@ final class ReplicaDraft {
     }
 
     /**
-     * Rule 10: when no replica in sync is up, the candidate that has got furthest leads. It has every safe record if any of those
-     * compared has kept its data, so a majority is compared that is not all from backups, or all that are left.
+     * Rule 10: when no replica in sync is up, a candidate leads without a wait if a majority can be compared that is
+     * not all from backups, or all that are left. That also finds a disk that was set back without a mark.
      */
     private void chooseCandidate() {
         if (candidates.isEmpty() || inSync.stream().anyMatch(availability::isUp)) {
             return;
         }
-        List<Candidate> up = candidates.stream()
-                .filter(candidate -> availability.isUp(candidate.node()))
-                .toList();
+        List<Candidate> up = candidatesUp();
         boolean isEnough = up.size() >= Math.max(2, minimum) && !up.stream().allMatch(Candidate::isRestored);
         if (isEnough || (inSync.isEmpty() && up.size() == candidates.size())) {
-            NodeId furthest = Collections.min(
-                            up,
-                            Comparator.comparing(Candidate::progress)
-                                    .reversed()
-                                    .thenComparing(Candidate::node, bestLeaderFirst()))
-                    .node();
-            addToSync(furthest);
-            lead(furthest);
+            electFurthest(up);
         }
+    }
+
+    private List<Candidate> candidatesUp() {
+        return candidates.stream()
+                .filter(candidate -> availability.isUp(candidate.node()))
+                .toList();
+    }
+
+    /** The candidate that has got furthest has every safe record if any of those compared has. */
+    private void electFurthest(List<Candidate> compared) {
+        Comparator<Candidate> furthestFirst =
+                Comparator.comparing(Candidate::progress).reversed().thenComparing(Candidate::node, bestLeaderFirst());
+        NodeId furthest = Collections.min(compared, furthestFirst).node();
+        addToSync(furthest);
+        lead(furthest);
     }
 
     void restarted(NodeId node) {

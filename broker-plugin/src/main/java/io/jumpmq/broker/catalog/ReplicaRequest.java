@@ -23,7 +23,9 @@ public record ReplicaRequest(String vhost, String name, long queueId, long versi
         /** From the controller: the queue has too few replicas and gets one on this node. */
         GROW,
         /** From the controller: the target of a move has been down for too long. */
-        CANCEL_MOVE
+        CANCEL_MOVE,
+        /** From a candidate that {@linkplain ReplicaSet#mayElect may ask}: it has waited long enough for the others. */
+        ELECT
     }
 
     /** A request about this version of a queue's set. */

@@ -89,6 +89,24 @@ public record ReplicaSet(
         return candidates.stream().anyMatch(candidate -> candidate.node.equals(node));
     }
 
+    /** Whether a node's replica is a candidate that is not from a backup, and so has every safe record. */
+    public boolean isIntactCandidate(NodeId node) {
+        return candidates.stream().anyMatch(candidate -> candidate.node.equals(node) && !candidate.isRestored);
+    }
+
+    /** Whether a node's replica is known to have every safe record. */
+    public boolean isComplete(NodeId node) {
+        return inSync.contains(node) || isIntactCandidate(node);
+    }
+
+    /** Rule 10: whether a node has an intact candidate and reaches the minimum, while no replica in sync does. */
+    public boolean mayElect(NodeId node, NodeAvailability availability) {
+        Predicate<NodeId> reachesMinimum = from -> availability.reached(from, replicas) >= minimum;
+        return isIntactCandidate(node)
+                && reachesMinimum.test(node)
+                && inSync.stream().noneMatch(reachesMinimum);
+    }
+
     /** False when no replica is in sync: the queue is down until a candidate is chosen, or an operator forces a leader. */
     public boolean hasLeader() {
         return inSync.contains(leader.node());

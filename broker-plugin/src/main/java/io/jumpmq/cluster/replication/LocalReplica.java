@@ -27,6 +27,7 @@ final class LocalReplica implements LogListener {
     private int lastTicket;
     private volatile @Nullable Leadership leadership;
     private FollowerLane.@Nullable Session following;
+    private @Nullable Candidacy candidacy;
 
     /**
      * Opens the log. On the catalog's loop.
@@ -87,6 +88,8 @@ final class LocalReplica implements LogListener {
         hasNodeStarted = hasStarted;
         shared.add(this);
         learn(flushed);
+        setCandidate(hasStarted
+                && flushed.isIntactCandidate(shared.node.incarnation().node()));
         if (!mayLead(flushed)) {
             if (following != null) {
                 following.report(flushed);
@@ -127,6 +130,15 @@ final class LocalReplica implements LogListener {
         return true;
     }
 
+    private void setCandidate(boolean isCandidate) {
+        if (isCandidate && candidacy == null) {
+            candidacy = new Candidacy(shared, queue);
+        } else if (!isCandidate && candidacy != null) {
+            candidacy.end();
+            candidacy = null;
+        }
+    }
+
     private void stopFollowing() {
         if (following != null) {
             following.end();
@@ -155,6 +167,7 @@ final class LocalReplica implements LogListener {
         shared.replicas.remove(queue.id(), this);
         stopLeading();
         stopFollowing();
+        setCandidate(false);
         log.deleteQueue();
     }
 

@@ -133,12 +133,13 @@ final class ReplicaResources {
             throw refused("node '" + name + "' is down: start it, or choose another node");
         }
         String replica = "The replica of " + queue + " on " + name;
-        if (set.inSync().contains(target)) {
+        if (set.isComplete(target)) {
             return replica
-                    + " is in sync and has every confirmed message. Until another replica has caught up, it is the only"
+                    + (set.isCandidate(target) ? " was in sync before its restart" : " is in sync")
+                    + " and has every confirmed message. Until another replica has caught up, it is the only"
                     + " one, and losing its disk loses confirmed messages.";
         }
-        List<String> complete = health.names(set.inSync().stream());
+        List<String> complete = health.names(set.nodes().stream().filter(set::isComplete));
         return replica
                 + " is not in sync. Messages that it lacks will be lost although they were confirmed, and acknowledged"
                 + " messages may be delivered again. The other replicas will be overwritten with its contents. "

@@ -229,10 +229,7 @@ class ReplicaDecisionsTest {
     }
 
     private void restart(int number, Progress progress) {
-        long storeId = set().replicaOn(node(number)).storeId();
-        cluster.run(new Command.ReportRestart(
-                cluster.next(number), List.of(new Command.ReportRestart.Stored(storeId, progress)), false));
-        cluster.start(number);
+        cluster.restart("q", number, progress, false);
     }
 
     @Test

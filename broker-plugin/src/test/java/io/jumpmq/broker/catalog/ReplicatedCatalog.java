@@ -4,6 +4,7 @@ import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.Progress;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.value.FieldTable;
 import java.util.Arrays;
@@ -69,6 +70,14 @@ final class ReplicatedCatalog {
 
     void start(int number) {
         run(new Command.ReleaseNode(next(number)));
+    }
+
+    /** Starts a node that reports this progress for its replica of a queue. */
+    void restart(String name, int number, Progress progress, boolean isRestored) {
+        long storeId = set(name).replicaOn(node(number)).storeId();
+        run(new Command.ReportRestart(
+                next(number), List.of(new Command.ReportRestart.Stored(storeId, progress)), isRestored));
+        start(number);
     }
 
     Command declaration(String name, int on, Map<String, ?> arguments) {

@@ -1,0 +1,56 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaRequest;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.node.NodeId;
+import java.util.Objects;
+
+/**
+ * Rule 10: asks the catalog to elect a leader from the candidates, when a majority is up but no replica in sync can
+ * serve. It first waits for further candidates, because only a comparison finds a disk that was set back unmarked.
+ */
+final class Candidacy {
+    private static final long WAIT_MILLIS = 5_000;
+
+    /** The first catalog version with {@link ReplicaRequest.Kind#ELECT}. */
+    private static final int CATALOG_VERSION = 5;
+
+    private final ReplicaLoop shared;
+    private final QueueRecord queue;
+    private long dueMillis;
+    private boolean hasEnded;
+
+    /** Runs for as long as this node's replica is an intact candidate. */
+    Candidacy(ReplicaLoop shared, QueueRecord queue) {
+        this.shared = shared;
+        this.queue = queue;
+        restartWait();
+        shared.reviewSoon(this::review);
+    }
+
+    void end() {
+        hasEnded = true;
+    }
+
+    private void review() {
+        if (hasEnded) {
+            return;
+        }
+        shared.reviewSoon(this::review);
+        ClusterRecord cluster = shared.node.commands().catalog().cluster();
+        NodeId self = shared.node.incarnation().node();
+        ReplicaSet set = Objects.requireNonNull(queue.replicas());
+        if (cluster.version() < CATALOG_VERSION || !set.mayElect(self, cluster.availability())) {
+            restartWait();
+        } else if (shared.loop.nowMillis() >= dueMillis) {
+            restartWait(); // A request that is lost or stale is repeated after it.
+            shared.propose(ReplicaRequest.of(queue, set, ReplicaRequest.Kind.ELECT, self), outcome -> {});
+        }
+    }
+
+    private void restartWait() {
+        dueMillis = shared.loop.nowMillis() + WAIT_MILLIS;
+    }
+}
