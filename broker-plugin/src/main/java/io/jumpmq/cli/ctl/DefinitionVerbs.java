@@ -87,7 +87,7 @@ final class DefinitionVerbs {
         if (!imported.isEmpty()
                 && report.path("skipped").isEmpty()
                 && report.path("warnings").isEmpty()) {
-            return STARTED + " All of it is in effect.\n" + text;
+            return text.toString();
         }
         imported.valueStream()
                 .limit(MAX_NAMED)

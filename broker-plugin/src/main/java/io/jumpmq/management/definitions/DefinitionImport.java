@@ -23,6 +23,7 @@ import io.jumpmq.management.api.TopicPermissionResources;
 import io.jumpmq.management.api.UserLimitResources;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.ObjectNames;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -73,9 +74,10 @@ final class DefinitionImport {
     /**
      * Imports a document, and logs the report.
      *
+     * @param user for the history of rings; empty at a start
      * @throws HttpError when an element is bad, which it names; nothing has changed then
      */
-    ImportReport load(Fields document) {
+    ImportReport load(Fields document, String user) {
         for (DefinitionSection section : DefinitionSection.values()) {
             int index = 0;
             for (Fields fields : document.objects(section.key())) {
@@ -83,7 +85,7 @@ final class DefinitionImport {
             }
         }
         document.node().properties().forEach(section -> skipIfUnknown(section.getKey(), section.getValue()));
-        commands.carryOut(node.broker().commands());
+        commands.carryOut(node.broker().commands(), user);
         report.log();
         return report;
     }
@@ -124,6 +126,15 @@ final class DefinitionImport {
                 throw section.missing("vhost");
             }
             return vhost;
+        }
+
+        /** The queue or exchange that a field names. */
+        String objectName(String field) {
+            return resolve(fields.requiredText(field));
+        }
+
+        String resolve(String object) {
+            return ObjectNames.resolve(node.broker().catalog(), vhost(), object);
         }
 
         void add(Command... carriedOut) {
@@ -278,7 +289,7 @@ final class DefinitionImport {
 
     /** A queue is of the type that the file says; what virtual hosts have for a default is for those who say nothing. */
     private void addQueue(Element element, Fields fields) {
-        String name = fields.requiredText("name");
+        String name = element.objectName("name");
         FieldTable arguments = fields.table("arguments");
         String type = fields.text("type", "");
         if (type.equals("stream") || "stream".equals(arguments.text(QUEUE_TYPE))) {
@@ -305,7 +316,7 @@ final class DefinitionImport {
     }
 
     private void addExchange(Element element, Fields fields) {
-        String name = fields.requiredText("name");
+        String name = element.objectName("name");
         String type = fields.requiredText("type");
         String routingType =
                 type.equals("x-delayed-message") ? fields.object("arguments").text("x-delayed-type", type) : type;
@@ -342,8 +353,8 @@ final class DefinitionImport {
         if (!type.equals("queue") && !type.equals("exchange")) {
             throw HttpError.badRequest("destination_type must be queue or exchange, not '" + type + "'");
         }
-        String source = fields.requiredText("source");
-        String destination = fields.requiredText("destination");
+        String source = element.objectName("source");
+        String destination = element.objectName("destination");
         if (skipped.contains(List.of(element.vhost(), "exchange", source))) {
             element.skip("its source was skipped");
         } else if (skipped.contains(List.of(element.vhost(), type, destination))) {
@@ -361,8 +372,12 @@ final class DefinitionImport {
     }
 
     private void addRing(Element element, Fields fields) {
-        String exchange = fields.requiredText("exchange");
-        Command.RingArray array = RingDocuments.array(fields);
+        String exchange = element.objectName("exchange");
+        Command.RingArray written = RingDocuments.array(fields);
+        List<Command.Weight> runs = written.runs().stream()
+                .map(run -> new Command.Weight(run.kind(), element.resolve(run.destination()), run.weight()))
+                .toList();
+        Command.RingArray array = new Command.RingArray(written.algorithm(), written.epoch(), runs);
         requireNoOthers(element.vhost(), exchange, array);
         element.add(new Command.RestoreRing(element.vhost(), exchange, array, OptionalLong.empty()));
     }

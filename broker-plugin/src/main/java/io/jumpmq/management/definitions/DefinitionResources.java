@@ -34,7 +34,7 @@ public final class DefinitionResources {
 
     /** 204, as in RabbitMQ, means that all of the file is in effect; otherwise, or if it is asked for, the answer is the report. */
     private Answer load(Call call, @Nullable String into) {
-        ImportReport report = definitions.load(call.body(), into);
+        ImportReport report = definitions.load(call.body(), into, call.user().name());
         boolean reports = report.hasRemarks() || call.asks("report");
         try {
             call.awaitAllIfAsked();

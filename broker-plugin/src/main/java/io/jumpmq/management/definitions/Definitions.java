@@ -73,7 +73,7 @@ public final class Definitions {
      */
     public void load(byte[] file) {
         try {
-            new DefinitionImport(node, null).load(new Fields(parse(file)));
+            new DefinitionImport(node, null).load(new Fields(parse(file)), "");
         } catch (HttpError e) {
             throw new IllegalArgumentException("definitions: " + e.reason(), e);
         }
@@ -85,13 +85,13 @@ public final class Definitions {
      * @param into the virtual host that takes everything; null: the whole broker
      * @throws HttpError when it is bad; nothing has changed then
      */
-    synchronized ImportReport load(byte[] body, @Nullable String into) {
+    synchronized ImportReport load(byte[] body, @Nullable String into, String user) {
         JsonNode document;
         try {
             document = parse(body);
         } catch (IllegalArgumentException e) {
             throw HttpError.badRequest(String.valueOf(e.getMessage()));
         }
-        return new DefinitionImport(node, into).load(new Fields(document));
+        return new DefinitionImport(node, into).load(new Fields(document), user);
     }
 }

@@ -24,12 +24,12 @@ final class ImportCommands {
      *
      * @throws HttpError when one is refused; it names the element
      */
-    void carryOut(CatalogActor catalog) {
+    void carryOut(CatalogActor catalog, String user) {
         if (commands.isEmpty()) {
             return;
         }
         try {
-            catalog.administer(commands).join();
+            catalog.administer(commands, user).join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof RefusedCommandException refused) {
                 throw HttpError.badRequest(

@@ -93,7 +93,7 @@ class ImportReportTest {
             api.delete("queues/%2F/s%C3%BCd").expect(204);
             CommandLineRun run = ctl(saved.bytes(WHOLE));
             assertThat(run.code()).isZero();
-            assertThat(run.out()).contains("All of it is in effect.\nImported 1 queue.");
+            assertThat(run.out()).endsWith(" ...\nImported 1 queue.\n");
             api.delete("queues/%2F/s%C3%BCd").expect(204);
         }
         JsonNode report = api.post("definitions?report=true", WHOLE).expect(200).json();
@@ -221,5 +221,16 @@ class ImportReportTest {
             assertThat(Api.of(restarted).get("definitions").json().findValue("ha-params"))
                     .isEqualTo(Api.json("[\"rabbit@a\", \"rabbit@b\"]"));
         }
+    }
+
+    @Test
+    void anImportRemovesLineBreaksFromNamesAndRecordsItsUser() {
+        api.post("definitions/%2F", """
+            {"queues": [{"name": "two\\nlines"}], "exchanges": [{"name": "ring\\r\\n", "type": "x-consistent-hash"}],
+             "bindings": [{"source": "ring\\r\\n", "destination": "two\\nlines", "routing_key": "1"}]}
+            """).expect(204);
+        assertThat(api.get("bindings/%2F/e/ring/q/twolines").json()).hasSize(1);
+        assertThat(api.get("rings/%2F/ring/history").json().findValuesAsText("user"))
+                .containsExactly("guest");
     }
 }
