@@ -16,6 +16,7 @@ import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.Connections;
 import io.jumpmq.session.Protocol;
 import io.jumpmq.session.ProtocolNegotiation;
+import io.jumpmq.text.SocketErrors;
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -297,7 +298,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (cause instanceof NotSslRecordException || cause.getCause() instanceof NotSslRecordException) {
             return "the client sent plain data to a TLS port";
         }
-        return cause.getMessage() == null ? cause.toString() : cause.getMessage();
+        return SocketErrors.reason(cause);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.jumpmq.cluster.link;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.text.SocketErrors;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -112,7 +113,7 @@ public final class NettyLinks implements Links, AutoCloseable {
             throw new IOException(
                     "cannot listen for other nodes on " + address.getHostString() + ":" + address.getPort()
                             + " (cluster.port): "
-                            + bound.cause().getMessage(),
+                            + SocketErrors.reason(bound.cause()),
                     bound.cause());
         }
         listeners.add(bound.channel());
@@ -240,7 +241,7 @@ public final class NettyLinks implements Links, AutoCloseable {
         } else if (failure instanceof ClosedChannelException) {
             return "connection closed";
         }
-        return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+        return SocketErrors.reason(failure);
     }
 
     /** Whether others refuse this process now because another one is alive with its identity. It may have gone without their having noticed. */

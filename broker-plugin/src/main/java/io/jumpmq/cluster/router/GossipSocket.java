@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.cluster.link.AddressLookup;
 import io.jumpmq.gossip.Address;
 import io.jumpmq.gossip.Gossip;
+import io.jumpmq.text.SocketErrors;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -63,7 +64,7 @@ final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
             LOG.warn(
                     "Cannot listen for gossip on UDP port {} (cluster.port): {}. Only routers need it; free the port and restart to use them",
                     wiring.listen().getPort(),
-                    bound.cause().getMessage());
+                    SocketErrors.reason(bound.cause()));
         }
     }
 
