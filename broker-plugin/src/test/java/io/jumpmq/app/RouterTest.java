@@ -96,6 +96,12 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
+    void metricsTellRoutersFromNodes() throws Exception {
+        assertThat(ask(router.prometheusPort(), "GET", "/metrics", "").body())
+                .contains("rabbitmq_identity_info{jumpmq_role=\"router\"");
+    }
+
+    @Test
     void amqp10WorksThroughARouter() throws Exception {
         channel(router).queueDeclare("jms", true, false, false, null);
         try (JMSContext jms =

@@ -34,7 +34,9 @@ final class NodeMetrics {
                 "rabbitmq_cluster_permanent_id",
                 node.clusterName(),
                 "rabbitmq_endpoint",
-                endpoint);
+                endpoint,
+                "jumpmq_role",
+                node.broker().routers().isRouter() ? "router" : "node");
         families.info(
                 "build",
                 "Versions; the RabbitMQ version is the one that JumpMQ is compatible with",

@@ -185,7 +185,7 @@ export function queuePage(view) {
                 columns: CONSUMERS_OF_QUEUE,
                 rows: queue.consumer_details ?? [],
                 key: consumerKey,
-                empty: "No consumers.",
+                empty: queue.consumers > 0 ? "The node or router of its consumers has not reported them." : "No consumers.",
             }),
         );
         patch(bindings, bindingsTable(view, { caption: "Bindings", side: "source", bindings: bound }));
