@@ -70,7 +70,7 @@ final class OpenBackup implements Backup {
         requireUnchanged(CATALOG, catalog);
         for (String name : disks.catalog().list()) {
             if (name.equals(IncarnationFile.NAME) || name.equals(LostDataMark.NAME)) {
-                add(CATALOG, name, Long.MAX_VALUE);
+                parts.add(part(CATALOG + "/" + name, disks.catalog().read(name))); // Copied: it may be replaced.
             }
         }
         addManifest(CATALOG, catalog, flushed);

@@ -10,7 +10,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
@@ -100,16 +99,14 @@ public final class ClusterSecret {
         byte[] random = new byte[NEW_BYTES];
         new SecureRandom().nextBytes(random);
         Path directory = Files.createDirectories(file.toAbsolutePath().getParent());
-        Path whole = Files.createTempFile(
-                directory,
-                ".secret",
-                "",
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        Path whole = Files.createTempFile(directory, ".secret", ""); // With mode 600, where there are modes.
         try {
             Files.writeString(whole, HexFormat.of().formatHex(random) + "\n", StandardOpenOption.SYNC);
             Files.createLink(file, whole);
-            try (FileChannel entries = FileChannel.open(directory)) {
-                entries.force(true);
+            if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+                try (FileChannel entries = FileChannel.open(directory)) { // Windows cannot open a directory.
+                    entries.force(true);
+                }
             }
         } catch (FileAlreadyExistsException e) {
             // Another node was faster.

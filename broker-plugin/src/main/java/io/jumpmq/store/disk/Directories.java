@@ -37,14 +37,27 @@ final class Directories {
 
     private static void flushEntry(Path directory) throws IOException {
         Path parent = directory.toRealPath().getParent();
-        if (parent != null) {
-            flush(parent);
+        if (parent != null && isPosix(parent)) {
+            flush(parent, StandardOpenOption.READ);
         }
     }
 
-    /** Makes the names in a directory durable. */
-    static void flush(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+    /** False on Windows, which has no POSIX permissions, and can neither open a directory nor replace an open file. */
+    static boolean isPosix(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("posix");
+    }
+
+    /** Makes a file's new name durable. On Windows, flushing the file commits NTFS's journal, and so its name. */
+    static void flushName(Path file) throws IOException {
+        if (isPosix(file)) {
+            flush(file.resolveSibling(""), StandardOpenOption.READ);
+        } else {
+            flush(file, StandardOpenOption.WRITE);
+        }
+    }
+
+    private static void flush(Path path, StandardOpenOption access) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, access)) {
             channel.force(true);
         }
     }

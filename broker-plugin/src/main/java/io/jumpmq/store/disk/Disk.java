@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** A directory of files: a real one, or a test's that loses what was not flushed. */
+/**
+ * A directory of files: a real one, or a test's that loses what was not flushed. An open file outlives its deletion,
+ * but may be closed when another file replaces it.
+ */
 public interface Disk {
     /** Suffix of a damaged file that is kept beside its replacement. */
     String DAMAGED_SUFFIX = ".damaged";

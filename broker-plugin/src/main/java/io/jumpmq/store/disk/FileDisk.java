@@ -4,6 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -11,6 +12,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /** A directory of the file system. What goes wrong is told with the file's name. */
@@ -19,6 +22,11 @@ public final class FileDisk implements Disk {
 
     /** A disk does one thing after the other: a confirm waits behind so much of a new file, and not behind all of it. */
     private static final int ZEROS_PER_FLUSH = 4 * ZERO_BYTES;
+
+    /** On Windows, another program such as a virus scanner may hold a file for a moment: 5 s at most. */
+    private static final int SHARING_ATTEMPTS = 100;
+
+    private static final long SHARING_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final Path directory;
 
@@ -105,15 +113,17 @@ public final class FileDisk implements Disk {
     @Override
     public void recycle(String name, String next) throws IOException {
         Path file = directory.resolve(name);
+        Path reused = directory.resolve(next + UNFINISHED);
         try {
             synchronized (openFiles) {
-                if (openFiles.stream().anyMatch(open -> open.path.equals(file)) || !Files.isRegularFile(file)) {
-                    Files.deleteIfExists(file);
+                if (!handles(file).isEmpty() || !Files.isRegularFile(file)) {
+                    change(() -> Files.deleteIfExists(file));
                     return;
                 }
-                Files.move(file, directory.resolve(next + UNFINISHED), StandardCopyOption.ATOMIC_MOVE);
+                change(() -> Files.move(file, reused, StandardCopyOption.ATOMIC_MOVE));
             }
-            Directories.flush(directory); // After a crash, the old name must not lead to the new content.
+            change(() ->
+                    Directories.flushName(reused)); // After a crash, the old name must not lead to the new content.
         } catch (IOException e) {
             throw FileFailure.of(file, "reused", e);
         }
@@ -123,7 +133,7 @@ public final class FileDisk implements Disk {
     public void delete(String name) throws IOException {
         Path file = directory.resolve(name);
         try {
-            Files.deleteIfExists(file);
+            change(() -> Files.deleteIfExists(file));
         } catch (IOException e) {
             throw FileFailure.of(file, "deleted", e);
         }
@@ -162,10 +172,42 @@ public final class FileDisk implements Disk {
             if (Files.isDirectory(file)) {
                 Files.move(file, free(name + DAMAGED_SUFFIX)); // It is none of the store's, and in its way.
             }
-            Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            Directories.flush(directory);
+            if (!Directories.isPosix(file)) {
+                for (ChannelFile replaced : handles(file)) {
+                    replaced.close();
+                }
+            }
+            change(() ->
+                    Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING));
+            change(() -> Directories.flushName(file));
         } catch (IOException e) {
             throw FileFailure.of(file, "created or replaced", e);
+        }
+    }
+
+    private List<ChannelFile> handles(Path file) {
+        synchronized (openFiles) {
+            return openFiles.stream().filter(open -> open.path.equals(file)).toList();
+        }
+    }
+
+    /** An operation that Windows refuses while another program has the file open. */
+    private interface NameChange {
+        void run() throws IOException;
+    }
+
+    /** A failed flush is no {@link FileSystemException}, so it is never repeated. */
+    private void change(NameChange change) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                change.run();
+                return;
+            } catch (FileSystemException e) {
+                if (Directories.isPosix(directory) || attempt == SHARING_ATTEMPTS) {
+                    throw e;
+                }
+                LockSupport.parkNanos(SHARING_PAUSE_NANOS);
+            }
         }
     }
 

@@ -57,12 +57,11 @@ public final class StoreLock implements Closeable {
 
     /** A new one is not everybody's to read: messages and the hashes of passwords lie in it. */
     private static Path made(Path directory) throws IOException {
-        FileAttribute<?>[] others =
-                directory.getFileSystem().supportedFileAttributeViews().contains("posix")
-                        ? new FileAttribute<?>[] {
-                            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-x---"))
-                        }
-                        : new FileAttribute<?>[0];
+        FileAttribute<?>[] others = Directories.isPosix(directory)
+                ? new FileAttribute<?>[] {
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-x---"))
+                }
+                : new FileAttribute<?>[0];
         return Directories.create(directory, others);
     }
 
