@@ -11,9 +11,11 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,9 @@ import org.slf4j.LoggerFactory;
 /** The types of exchange that there are: those of JumpMQ, and those that the jars of a directory bring. */
 final class Plugins implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.plugins");
+
+    /** The prefix of Kubernetes' own entries in a ConfigMap or Secret volume, such as {@code ..data}. */
+    private static final String VOLUME_ENTRY = "..";
 
     private final List<ExchangeType> types = new ArrayList<>();
 
@@ -34,7 +39,7 @@ final class Plugins implements AutoCloseable {
     /** Who brings each type, in words. */
     private final Map<String, String> broughtBy = new TreeMap<>();
 
-    private final List<String> problems = new ArrayList<>();
+    private final Set<String> problems = new LinkedHashSet<>();
 
     private Plugins() {
         for (ExchangeType type : ServiceLoader.load(ExchangeType.class)) {
@@ -81,10 +86,8 @@ final class Plugins implements AutoCloseable {
             problems.add("the plugins directory " + directory + " does not exist");
             return;
         }
-        if (!isGuarded(directory)) {
-            return;
-        }
-        try (Stream<Path> files = Files.list(directory)) {
+        try (Stream<Path> files =
+                Files.list(directory).filter(file -> !fileName(file).startsWith(VOLUME_ENTRY))) {
             for (Path file :
                     files.sorted(Comparator.comparing(Plugins::fileName)).toList()) {
                 if (!fileName(file).endsWith(".jar") || Files.isDirectory(file)) {
@@ -93,21 +96,39 @@ final class Plugins implements AutoCloseable {
                     problems.add(
                             "the plugin " + file
                                     + " is not a regular file, perhaps a broken symbolic link: replace it with the jar, or remove it");
-                } else if (isGuarded(file)) {
+                } else if (isGuarded(directory, file) && isGuarded(file, file)) {
                     add(file);
                 }
             }
         }
     }
 
-    /** Whoever can write there can do whatever the server can. */
-    private boolean isGuarded(Path path) throws IOException {
+    /**
+     * Whether other users cannot change a jar through this path, which is the jar or its directory. Kubernetes makes
+     * volumes world-writable and then mounts them read-only. Such a mount may be writable elsewhere, so the jar's owner
+     * is checked too.
+     */
+    private boolean isGuarded(Path path, Path jar) throws IOException {
         PosixFileAttributeView view = Files.getFileAttributeView(path, PosixFileAttributeView.class);
         if (view == null || !view.readAttributes().permissions().contains(PosixFilePermission.OTHERS_WRITE)) {
             return true;
         }
-        problems.add(path + " is world-writable, and plugins run inside the server: run chmod o-w " + path);
+        if (!Files.isWritable(path) && hasTrustedOwner(jar)) {
+            return true;
+        }
+        problems.add(path + " is world-writable, and plugins run inside the server: run chmod o-w " + path
+                + ", or mount it read-only with jars that root or the server's user owns");
         return false;
+    }
+
+    /** Whether a file belongs to root or to the user of this process. */
+    static boolean hasTrustedOwner(Path path) {
+        try {
+            Object owner = Files.getAttribute(path, "unix:uid");
+            return owner.equals(0) || owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
+        } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
+            return true; // Not on Linux.
+        }
     }
 
     private static String fileName(Path file) {

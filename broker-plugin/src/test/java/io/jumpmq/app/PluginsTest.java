@@ -210,6 +210,13 @@ class PluginsTest {
     }
 
     @Test
+    void anEmptyVolumeDoesNotStopTheStart() throws IOException {
+        List<String> builtIn = types();
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
+        assertThat(types()).isEqualTo(builtIn);
+    }
+
+    @Test
     void twoPluginsMayHaveClassesOfTheSameName() throws IOException {
         jars.simple(directory.resolve("a.jar"), "Same", "x-one");
         jars.simple(folder.resolve("b.jar"), "Same", "x-other");
