@@ -1,6 +1,5 @@
 package io.jumpmq.app;
 
-import io.jumpmq.management.Cors;
 import io.jumpmq.management.ManagementServer;
 import io.jumpmq.management.http.HttpThreads;
 import io.jumpmq.management.http.Https;
@@ -19,34 +18,27 @@ final class HttpServers implements AutoCloseable {
     private final Node first;
     private final Authenticator authenticator;
     private final Control control;
-    private final HttpPaths paths;
-    private final Cors cors;
+    private final JumpMq.Builder settings;
+    private @Nullable LocalAccess local;
     private @Nullable ManagementServer management;
     private @Nullable PrometheusServer prometheus;
 
-    private HttpServers(Node first, Authenticator authenticator, Control control, HttpPaths paths, Cors cors)
+    private HttpServers(Node first, Authenticator authenticator, Control control, JumpMq.Builder settings)
             throws IOException {
-        this.cors = cors;
         this.threads = new HttpThreads();
         this.first = first;
         this.authenticator = authenticator;
         this.control = control;
-        this.paths = paths;
+        this.settings = settings;
     }
 
     /** Starts them where they are wanted, and adds where they listen to {@code listening}. */
     static HttpServers start(
-            Node node,
-            Authenticator authenticator,
-            Control control,
-            HttpPaths paths,
-            Cors cors,
-            List<Listener> wanted,
-            List<Listener> listening)
+            Node node, Authenticator authenticator, Control control, JumpMq.Builder settings, List<Listener> listening)
             throws IOException {
-        HttpServers servers = new HttpServers(node, authenticator, control, paths, cors);
+        HttpServers servers = new HttpServers(node, authenticator, control, settings);
         try {
-            for (Listener listener : wanted) {
+            for (Listener listener : settings.http) {
                 listening.add(listener.at(servers.listen(listener)));
             }
             return servers;
@@ -60,16 +52,28 @@ final class HttpServers implements AutoCloseable {
         Tls tls = listener.tls();
         Https https = tls == null ? null : new Https(tls.context(), tls.parameters());
         if (listener.service() == Listener.Service.MANAGEMENT) {
-            if (management == null) {
-                management = new ManagementServer(threads, first, authenticator, control, paths.management(), cors);
-            }
-            return management.listen(listener.address(), https);
+            return listenForManagement(listener, https);
         }
         if (prometheus == null) {
-            prometheus = new PrometheusServer(threads, paths.metrics());
+            prometheus = new PrometheusServer(threads, settings.httpPaths.metrics());
             prometheus.serve(first);
         }
         return prometheus.listen(listener.address(), https);
+    }
+
+    private int listenForManagement(Listener listener, @Nullable Https https) throws IOException {
+        if (management == null) {
+            String prefix = settings.httpPaths.management();
+            management = new ManagementServer(threads, first, authenticator, control, prefix, settings.cors);
+            local = settings.localLogin == null ? null : new LocalAccess(management, prefix, settings.localLogin);
+        }
+        if (local == null) {
+            return management.listen(listener.address(), https);
+        }
+        local.publish(listener); // First, or a waiting command could reach the port and be refused for lack of a user.
+        int port = management.listen(listener.address(), https);
+        local.publish(listener.at(port));
+        return port;
     }
 
     /** Serves another node, which has started in place of the one before. */
@@ -98,6 +102,9 @@ final class HttpServers implements AutoCloseable {
 
     @Override
     public void close() {
+        if (local != null) {
+            local.close();
+        }
         if (management != null) {
             management.close();
         }

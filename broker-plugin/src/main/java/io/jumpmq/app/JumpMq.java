@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cli.http.LocalLoginFiles;
 import io.jumpmq.config.Settings;
 import io.jumpmq.management.Cors;
 import io.jumpmq.management.definitions.Definitions;
@@ -120,13 +121,7 @@ public final class JumpMq implements AutoCloseable {
         broker = started;
         if (!settings.http.isEmpty()) {
             servers = HttpServers.start(
-                    started.node(),
-                    forHttp(started.authenticator()),
-                    new Operators(),
-                    settings.httpPaths,
-                    settings.cors,
-                    settings.http,
-                    http);
+                    started.node(), forHttp(started.authenticator()), new Operators(), settings, http);
         }
     }
 
@@ -174,6 +169,8 @@ public final class JumpMq implements AutoCloseable {
         @Nullable Path dataDirectory;
 
         @Nullable Path pluginsDirectory;
+
+        @Nullable LocalLoginFiles localLogin;
 
         StoreSettings storeSettings = StoreSettings.DEFAULT;
         Consumer<Throwable> onStoreFailure = failure -> {};
@@ -360,6 +357,12 @@ public final class JumpMq implements AutoCloseable {
         /** Which pages of other origins may use the HTTP API; none by default. */
         public Builder cors(Cors newCors) {
             cors = newCors;
+            return this;
+        }
+
+        /** Lets commands on this machine use the HTTP API without a user. */
+        Builder localLogin(LocalLoginFiles files) {
+            localLogin = files;
             return this;
         }
 

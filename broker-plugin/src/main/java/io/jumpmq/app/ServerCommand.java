@@ -1,6 +1,7 @@
 package io.jumpmq.app;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.jumpmq.cli.http.LocalLoginFiles;
 import io.jumpmq.config.ConfigException;
 import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
@@ -9,7 +10,6 @@ import io.jumpmq.security.Permission;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.store.StoreSettings;
 import io.jumpmq.store.StoreSettings.OnDamage;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -102,6 +102,7 @@ final class ServerCommand implements Callable<Integer> {
             ContainerLimit.warnIfMissed();
             broker = role.apply(builder(settings, host, System.getenv(), Resolver.SYSTEM))
                     .recentLog(recent::lines)
+                    .localLogin(LocalLoginFiles.of(System.getenv()))
                     .giveUpUpon(process.stopped())
                     .onDefect(defect -> process.end(defect instanceof ExcludedException ? REFUSED : DEFECT))
                     .start();
@@ -121,6 +122,7 @@ final class ServerCommand implements Callable<Integer> {
         System.out.print("JumpMQ is ready: " + String.join(", ", listening) + " ("
                 + (System.nanoTime() - started) / 1_000_000 + " ms)" + System.lineSeparator());
         LOG.info("Server startup complete"); // RabbitMQ's words: Testcontainers and deployment scripts wait for them.
+        Systemd.notifyReady();
         MemoryRelease.start(broker::heldBytes);
         return process.serve(broker);
     }
@@ -259,21 +261,16 @@ final class ServerCommand implements Callable<Integer> {
 
     /** Where the data directory is beside other people's, as in /tmp, theirs must not become a part of the server. */
     private static boolean isOwnDirectory(Path path) {
-        try {
-            if (!Files.isDirectory(path)) {
-                return false;
-            }
-            Object owner = Files.getAttribute(path, "unix:uid");
-            boolean own = owner.equals(0) || owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
-            if (!own) {
-                LOG.warn(
-                        "Not loading plugins from {}: it is owned by another user. Pass --plugins-dir to load them anyway",
-                        path);
-            }
-            return own;
-        } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
-            return true; // Not on Linux.
+        if (!Files.isDirectory(path)) {
+            return false;
         }
+        boolean own = Plugins.hasTrustedOwner(path);
+        if (!own) {
+            LOG.warn(
+                    "Not loading plugins from {}: it is owned by another user. Pass --plugins-dir to load them anyway",
+                    path);
+        }
+        return own;
     }
 
     private static long diskFreeLimit(Settings settings) {

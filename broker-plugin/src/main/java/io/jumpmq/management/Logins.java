@@ -8,12 +8,16 @@ import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.Mechanism;
 import io.jumpmq.security.Peer;
 import io.jumpmq.security.Principal;
+import io.jumpmq.security.Token;
 import io.jumpmq.security.User;
 import io.undertow.server.HttpServerExchange;
+import io.undertow.util.AttachmentKey;
 import io.undertow.util.Headers;
 import java.net.InetAddress;
+import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -27,6 +31,12 @@ final class Logins {
 
     /** With one of these a user may come in. */
     private static final Set<String> TAGS = Set.of(User.ADMINISTRATOR, "management", "monitoring", "policymaker");
+
+    /** On requests to a listener that accepts no users: the one bearer token that it accepts instead. */
+    static final AttachmentKey<String> SECRET = AttachmentKey.create(String.class);
+
+    /** A token, because other nodes must accept it in forwarded requests although the catalog has no such user. */
+    private static final Principal LOCAL = new Token("(local)", Set.of(User.ADMINISTRATOR), List.of(), Long.MAX_VALUE);
 
     private final Authenticator authenticator;
     private final NodeCounters events;
@@ -43,6 +53,13 @@ final class Logins {
      */
     CompletableFuture<Authenticator.Outcome> attempt(HttpServerExchange exchange) {
         String header = exchange.getRequestHeaders().getFirst(Headers.AUTHORIZATION);
+        String secret = exchange.getAttachment(SECRET);
+        if (secret != null) {
+            if (header == null || !MessageDigest.isEqual(header.getBytes(UTF_8), (BEARER + secret).getBytes(UTF_8))) {
+                throw refused();
+            }
+            return CompletableFuture.completedFuture(Authenticator.Outcome.of(LOCAL));
+        }
         Peer peer = Peer.at(exchange.getSourceAddress().getAddress());
         if (header != null && header.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
             return authenticator.authenticate(

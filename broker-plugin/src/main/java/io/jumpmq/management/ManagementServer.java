@@ -197,15 +197,26 @@ public final class ManagementServer implements AutoCloseable {
      * @return the port
      * @throws IOException when the address cannot be had
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // Sampling goes on whatever one sample throws.
     public int listen(InetSocketAddress address, @Nullable Https tls) throws IOException {
-        AcceptingChannel<? extends StreamConnection> started =
-                threads.listen(address, tls, memory, exchange -> root.handleRequest(exchange));
+        return listen(address, tls, exchange -> root.handleRequest(exchange));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // Sampling goes on whatever one sample throws.
+    private int listen(InetSocketAddress address, @Nullable Https tls, HttpHandler handler) throws IOException {
+        AcceptingChannel<? extends StreamConnection> started = threads.listen(address, tls, memory, handler);
         if (servers.isEmpty()) {
             sampler.scheduleWithFixedDelay(this::sample, 0, Statistics.SAMPLE_SECONDS, TimeUnit.SECONDS);
         }
         servers.add(started);
         return HttpThreads.port(started);
+    }
+
+    /** Listens at an address that admits no user, only an administrator with this bearer token. Returns the port. */
+    public int listenForSecret(InetSocketAddress address, String secret) throws IOException {
+        return listen(address, null, exchange -> {
+            exchange.putAttachment(Logins.SECRET, secret);
+            root.handleRequest(exchange);
+        });
     }
 
     private void sample() {

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,6 +42,10 @@ public abstract class VerbCommand implements Callable<Integer> {
 
     /** Errors of the API that mean invalid data, although RabbitMQ's statuses for them do not say so. */
     private static final Set<String> INVALID_DATA = Set.of("unknown_node", "invalid_pattern");
+
+    /** The verbs of health checks and shutdown hooks, which must work whatever users there are. */
+    private static final Pattern NEEDS_NO_USER = Pattern.compile(
+            "(check|await)_.*|ping|status|cluster_status|node_health_check|alarms|listeners|drain|revive");
 
     private final Console console;
     private final String command;
@@ -151,6 +156,9 @@ public abstract class VerbCommand implements Callable<Integer> {
             }
             Task task = task(verb, Objects.requireNonNullElse(argumentsParameter.getValue(), List.of()));
             requireFormatter();
+            if (NEEDS_NO_USER.matcher(verb).matches()) {
+                connect.preferLocalLogin();
+            }
             requireNoOtherNode();
             task.run();
             return 0;

@@ -13,6 +13,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -51,6 +52,13 @@ public final class Connect {
                     "A PEM file with the CA certificates to trust for HTTPS. Default: JUMPMQ_CACERT, else Java's trust store.")
     private @Nullable Path authorities;
 
+    private boolean prefersLocalLogin;
+
+    /** Uses the node's {@link LocalLogin} if there is one, unless an option or the URI has credentials. */
+    public void preferLocalLogin() {
+        prefersLocalLogin = true;
+    }
+
     /**
      * The client that these options mean.
      *
@@ -83,11 +91,14 @@ public final class Connect {
                 environment.get("JUMPMQ_CACERT"),
                 file.get("cacert"),
                 "");
+        boolean isLocal = prefersLocalLogin && username == null && passwordFile == null && user.length == 0;
+        boolean isNamed = uri != null || environment.containsKey("JUMPMQ_URI") || file.containsKey("uri");
         return new ManagementClient(
                 withoutUser(where),
                 name,
                 password,
-                trusted.isEmpty() || where.getScheme().equals("http") ? null : Trust.in(Path.of(trusted)));
+                trusted.isEmpty() || where.getScheme().equals("http") ? null : Trust.in(Path.of(trusted)),
+                () -> isLocal ? LocalLoginFiles.of(environment).find(isNamed ? where : null) : Optional.empty());
     }
 
     private static String first(@Nullable String a, @Nullable String b, @Nullable String c, String otherwise) {

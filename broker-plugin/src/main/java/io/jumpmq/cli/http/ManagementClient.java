@@ -19,6 +19,9 @@ import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
 import java.util.Base64;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLException;
@@ -30,6 +33,11 @@ public final class ManagementClient {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int CONNECT_MILLIS = 10_000;
     private static final int READ_MILLIS = 120_000;
+    private static final String WHOAMI = "/api/whoami";
+
+    /** What a web server answers to a path outside the API. */
+    private static final Set<Integer> WRONG_PATH = Set.of(400, 404, 405);
+
     private static final Pattern PADDED = Pattern.compile("^[\\h\"']|[\\h\"']$");
 
     private final URI base;
@@ -37,14 +45,22 @@ public final class ManagementClient {
     private final String authorization;
     private final String passwordHint;
     private final @Nullable SSLSocketFactory tls;
+    private final Supplier<Optional<LocalLogin>> local;
 
     /**
      * A client.
      *
      * @param base where the API's host is, as {@code http://localhost:15672}
      * @param tls what makes sockets for https; null: what Java has for it
+     * @param local a login to prefer; looked up for each request, because a node may start while a command waits
      */
-    ManagementClient(URI base, String user, String password, @Nullable SSLSocketFactory tls) {
+    ManagementClient(
+            URI base,
+            String user,
+            String password,
+            @Nullable SSLSocketFactory tls,
+            Supplier<Optional<LocalLogin>> local) {
+        this.local = local;
         this.base = base;
         this.user = user;
         this.tls = tls;
@@ -56,7 +72,7 @@ public final class ManagementClient {
 
     /** The same, as another user. */
     public ManagementClient as(String otherUser, String password) {
-        return new ManagementClient(base, otherUser, password, tls);
+        return new ManagementClient(base, otherUser, password, tls, Optional::empty);
     }
 
     /** Where it asks. */
@@ -113,16 +129,49 @@ public final class ManagementClient {
     }
 
     private JsonNode ask(String method, String path, @Nullable Object body, String... header) {
+        LocalLogin login = local.get().orElse(null);
+        if (login != null) {
+            try {
+                return send(login.base(), "Bearer " + login.secret(), method, path, body, header);
+            } catch (ManagementException e) {
+                boolean mayBeStale = e.status() == ManagementException.NO_ANSWER || e.status() == 401;
+                if (!mayBeStale) {
+                    throw e;
+                }
+            }
+        }
+        try {
+            return send(root(), authorization, method, path, body, header);
+        } catch (ManagementException e) {
+            if (WRONG_PATH.contains(e.status()) && lacksApi()) {
+                throw ManagementException.misdirected("there is no HTTP API at " + base
+                        + " (status 404); set --uri to its address, including any management.path_prefix");
+            }
+            throw e;
+        }
+    }
+
+    private boolean lacksApi() {
+        try {
+            send(root(), authorization, "GET", WHOAMI, null);
+            return false;
+        } catch (ManagementException e) {
+            return e.isNotFound();
+        }
+    }
+
+    private JsonNode send(
+            String root, String credentials, String method, String path, @Nullable Object body, String... header) {
         try {
             HttpURLConnection connection =
-                    (HttpURLConnection) URI.create(root() + path).toURL().openConnection();
+                    (HttpURLConnection) URI.create(root + path).toURL().openConnection();
             if (tls != null && connection instanceof HttpsURLConnection secured) {
                 secured.setSSLSocketFactory(tls);
             }
             connection.setRequestMethod(method);
             connection.setConnectTimeout(CONNECT_MILLIS);
             connection.setReadTimeout(READ_MILLIS);
-            connection.setRequestProperty("Authorization", authorization);
+            connection.setRequestProperty("Authorization", credentials);
             connection.setRequestProperty("Accept", "application/json");
             if (header.length > 0) {
                 connection.setRequestProperty(header[0], header[1]);

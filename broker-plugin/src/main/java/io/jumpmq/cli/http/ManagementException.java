@@ -14,6 +14,7 @@ public final class ManagementException extends RuntimeException {
     public static final int STOPPED = 503;
 
     private static final int NOT_FOUND = 404;
+    private static final int MISDIRECTED = 421;
     private static final String PLAINLY = "Not Found";
 
     private final int status;
@@ -34,6 +35,11 @@ public final class ManagementException extends RuntimeException {
     /** Nobody has answered, or not a broker. */
     static ManagementException withoutAnswer(String message) {
         return new ManagementException(NO_ANSWER, message, MissingNode.getInstance());
+    }
+
+    /** The server has no API at this path, so its 404 says nothing about the requested object. */
+    static ManagementException misdirected(String message) {
+        return new ManagementException(MISDIRECTED, message, MissingNode.getInstance());
     }
 
     public int status() {
