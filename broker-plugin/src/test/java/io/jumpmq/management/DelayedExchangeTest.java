@@ -121,7 +121,7 @@ class DelayedExchangeTest {
         bind("q", "later", "k");
         for (Object delay : List.of((byte) 7, (short) 7, 7, 7L, 7.9f, 7.9, "7")) {
             publish("later", "k", delay);
-            assertThat(nextDelay("q")).as("%s", delay.getClass()).isEqualTo(-7L);
+            assertThat(nextDelay("q")).as("%s", delay.getClass()).isEqualTo(-7);
         }
         for (Object none : List.of(0, -HOUR, "soon", true)) {
             publish("later", "k", none);
@@ -132,7 +132,7 @@ class DelayedExchangeTest {
             publish("later", "k", huge);
         }
         publish("later", "k", 1);
-        assertThat(nextDelay("q")).isEqualTo(-1L);
+        assertThat(nextDelay("q")).isEqualTo(-1);
         awaitPending(4);
     }
 
@@ -166,9 +166,9 @@ class DelayedExchangeTest {
         publish("amq.direct", "k", 1);
         GetResponse response = next("q");
         assertThat(response.getEnvelope().getExchange()).isEqualTo("amq.direct");
-        assertThat(response.getProps().getHeaders()).containsEntry("x-delay", -1L);
+        assertThat(response.getProps().getHeaders()).containsEntry("x-delay", -1);
         publish("", "dying", 2);
-        assertThat(nextDelay("q")).isEqualTo(-2L);
+        assertThat(nextDelay("q")).isEqualTo(-2);
 
         Channel transaction = connection.createChannel();
         transaction.txSelect();
@@ -176,7 +176,7 @@ class DelayedExchangeTest {
         transaction.txRollback();
         transaction.basicPublish("later", "", delayed(4).build(), new byte[0]);
         transaction.txCommit();
-        assertThat(nextDelay("q")).isEqualTo(-4L);
+        assertThat(nextDelay("q")).isEqualTo(-4);
     }
 
     @Test
@@ -276,6 +276,22 @@ class DelayedExchangeTest {
         declare(name, "fanout");
         bind("q", name, "");
         publish(name, "", 1);
-        assertThat(nextDelay("q")).isEqualTo(-1L);
+        assertThat(nextDelay("q")).isEqualTo(-1);
+    }
+
+    @Test
+    void messagesThatWaitForAFullQueueFollowTheBindingsWhenItIsUnbound() throws Exception {
+        declare("later", "x-consistent-hash");
+        channel.queueDeclare("full", true, false, false, Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+        channel.queueBind("full", "later", "1");
+        publish("later", "a", 1);
+        publish("later", "b", 1);
+        awaitPending(1);
+
+        bind("q", "later", "1");
+        channel.queueUnbind("full", "later", "1");
+
+        assertThat(next("q").getEnvelope().getRoutingKey()).isEqualTo("b");
+        awaitPending(0);
     }
 }

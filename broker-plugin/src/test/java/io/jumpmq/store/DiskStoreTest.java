@@ -13,7 +13,6 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.TestIds;
-import io.jumpmq.broker.queue.DeathReason;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.LogListener;
 import io.jumpmq.broker.queue.LogListener.Recovered;
@@ -180,7 +179,7 @@ class DiskStoreTest {
         }
 
         @Override
-        public void deadLetter(QueueEntry entry, DeathReason reason) {
+        public Route route(QueueEntry entry) {
             throw new AssertionError();
         }
 

@@ -86,7 +86,10 @@ public abstract class MessageHeader {
     /** All that it says. */
     public abstract MessageProperties properties();
 
-    /** The same with one header set, whose name begins with {@code x-}. */
+    /**
+     * The same with one header set, whose name begins with {@code x-}. The field has 32 bits if the value fits, because
+     * some clients read 64-bit fields as unsigned.
+     */
     public abstract MessageHeader with(String name, long value);
 
     /**

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +46,8 @@ public final class DeadLetter {
     }
 
     /** Makes the dead letter of an entry, by the settings of the queue in which it died. */
-    public static DeadLetter of(
-            QueueEntry entry, DeathReason reason, String queue, QueueSettings settings, long nowMillis) {
+    public static DeadLetter of(QueueEntry entry, String queue, QueueSettings settings, long nowMillis) {
+        DeathReason reason = Objects.requireNonNull(entry.death());
         long failures = settings.quorum() ? entry.deliveryCount + (reason == DeathReason.REJECTED ? 1L : 0L) : 0;
         return of(
                 entry.message(),

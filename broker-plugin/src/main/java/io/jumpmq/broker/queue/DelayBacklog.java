@@ -3,9 +3,7 @@ package io.jumpmq.broker.queue;
 import io.jumpmq.broker.message.Delay;
 import io.jumpmq.broker.message.Message;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * due time, so the log stores and replicates that like any expiry. A message counts until its destinations have confirmed it.
  */
 final class DelayBacklog implements Backlog {
-    static final Comparator<QueueEntry> BY_DUE_TIME =
+    private static final Comparator<QueueEntry> BY_DUE_TIME =
             Comparator.comparingLong(QueueEntry::expiresAtMillis).thenComparingLong(QueueEntry::position);
 
     /** The memory budget pages by the size of bodies, which lets millions of small messages stay. */
@@ -23,18 +21,15 @@ final class DelayBacklog implements Backlog {
 
     private final QueueStorage storage;
     private final DelayOutput delays;
-    private final Sum total = new Sum();
+    private final Sum total;
     private final DelayPaging paging;
 
     private final TreeSet<QueueEntry> resident = new TreeSet<>(BY_DUE_TIME);
     private long residentBytes;
 
-    /** Those that were {@linkplain #take taken}, and are not done yet. */
-    private final Set<QueueEntry> taken = new LinkedHashSet<>();
-
-    private long takenFootprint;
-
-    DelayBacklog(QueueStorage storage, DelayOutput delays) {
+    /** @param total counts its messages, and those that were taken and are still being forwarded */
+    DelayBacklog(QueueStorage storage, DelayOutput delays, Sum total) {
+        this.total = total;
         this.storage = storage;
         this.delays = delays;
         this.paging = new DelayPaging(storage, total, this::keep);
@@ -102,48 +97,27 @@ final class DelayBacklog implements Backlog {
     QueueEntry take() {
         QueueEntry entry = Objects.requireNonNull(resident.pollFirst());
         residentBytes -= entry.bodyBytes();
-        taken.add(entry);
-        takenFootprint += entry.message().footprint();
         return entry;
-    }
-
-    boolean isTaken(QueueEntry entry) {
-        return taken.contains(entry);
-    }
-
-    /** The memory of the taken messages, which cannot be paged out. */
-    long takenFootprint() {
-        return takenFootprint;
-    }
-
-    /** Deletes a taken message. */
-    void done(QueueEntry entry) {
-        taken.remove(entry);
-        takenFootprint -= entry.message().footprint();
-        total.add(-1, -entry.bodyBytes());
-        storage.discard(entry);
     }
 
     /** Loads paged-out messages that are due, unless a load is in flight. */
     void load(long wallMillis, long keepBytes) {
-        paging.load(wallMillis, keepBytes, takenFootprint);
+        paging.load(wallMillis, keepBytes);
     }
 
     @Override
     public void forEachHeld(Consumer<QueueEntry> visitor) {
-        taken.forEach(visitor);
         resident.forEach(visitor);
     }
 
     @Override
     public void clear(Consumer<QueueEntry> held) {
-        forEachHeld(held);
-        taken.clear();
-        resident.clear();
-        takenFootprint = 0;
-        residentBytes = 0;
+        while (!resident.isEmpty()) {
+            QueueEntry entry = take();
+            total.add(-1, -entry.bodyBytes());
+            held.accept(entry);
+        }
         paging.clear();
-        total.add(-total.count, -total.bytes);
     }
 
     @Override

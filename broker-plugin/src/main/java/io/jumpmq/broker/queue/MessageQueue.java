@@ -27,6 +27,7 @@ public final class MessageQueue {
     private final QueueCounters counters = new QueueCounters();
     private final UnackedMessages unacked = new UnackedMessages();
     private final QueueStorage storage;
+    private final Forwarding forwarding;
     private final DeadLettering deadLetters;
     private final Backlog ready;
     private final Feed feed;
@@ -47,13 +48,16 @@ public final class MessageQueue {
         this.output = output;
         this.settings = settings;
         this.storage = new QueueStorage(settings, log, output);
-        this.deadLetters = new DeadLettering(output, storage, counters);
-        ElasticSettings elastic = settings.elastic();
         DelayOutput delays = output.delays();
+        Sum dead = new Sum();
+        Sum forwarded = delays == null ? dead : new Sum();
+        this.forwarding = new Forwarding(delays == null ? output : delays, storage, forwarded, this::forward);
+        this.deadLetters = new DeadLettering(output, storage, counters, forwarding, dead);
+        ElasticSettings elastic = settings.elastic();
         if (delays != null) {
-            DelayBacklog backlog = new DelayBacklog(storage, delays);
+            DelayBacklog backlog = new DelayBacklog(storage, delays, forwarded);
             this.consumers = new Consumers(false, new RoundRobinDispatcher());
-            this.feed = new DelayFeed(settings, backlog, delays, output);
+            this.feed = new DelayFeed(settings, backlog, forwarding, delays, output);
             this.ready = backlog;
         } else if (elastic == null) {
             PriorityBacklog backlog = new PriorityBacklog(settings, storage);
@@ -71,7 +75,7 @@ public final class MessageQueue {
         this.deliveries = new Deliveries(ready, feed, unacked, consumers, deadLetters, storage, counters);
         this.intake = new Intake(ready, feed, deliveries, deadLetters, storage, output, counters);
         this.lease = new Lease(consumers);
-        this.statistics = new QueueStatistics(ready, unacked, consumers, deadLetters, storage, counters);
+        this.statistics = new QueueStatistics(ready, unacked, consumers, deadLetters, forwarding, storage, counters);
         deadLetters.adopt(settings);
         lease.adopt(settings, nowMillis);
     }
@@ -160,24 +164,18 @@ public final class MessageQueue {
         deliveries.annotate(delivery, header);
     }
 
-    /** The dead letter that {@link QueueOutput#deadLetter} was given is safe, or had nowhere to go. */
-    public void deadLettered(QueueEntry entry) {
-        if (!isClosed) {
-            deadLetters.delivered(entry);
-        }
-    }
-
-    /** The dead letter did not arrive, and is to be sent again after a while. */
-    public void deadLetterFailed(QueueEntry entry, long nowMillis) {
-        if (!isClosed) {
-            deadLetters.failed(entry, nowMillis);
-        }
+    /** Uses the credit that an answer has returned. New messages go first, so that a long retry does not delay them. */
+    private void forward(long nowMillis) {
+        deadLetters.send();
+        feed.followUp(deliveries, nowMillis);
+        forwarding.retry(nowMillis);
     }
 
     /** Drops all ready and dead messages, and returns their number. Unacknowledged ones stay. */
     public int purge() {
         int count = ready.count() + deadLetters.count();
         boolean hasMoreInLog = storage.hasMoreInLog();
+        forwarding.clear(storage::discard);
         deadLetters.clear(storage::discard);
         ready.clear(storage::discard);
         if (hasMoreInLog) {
@@ -312,6 +310,7 @@ public final class MessageQueue {
         if (!isClosed) {
             feed.adopt(next, nowMillis);
             deadLetters.adopt(next);
+            forwarding.retry(nowMillis + Forwarding.RETRY_MILLIS); // The new rules may end the failures.
             lease.adopt(next, nowMillis);
             feed.dropOverflow();
             feed.dropExpired(nowMillis);
@@ -345,6 +344,8 @@ public final class MessageQueue {
         isClosed = true;
         lease.cancel();
         feed.close();
+        forwarding.close();
+        forwarding.clear(entry -> {});
         ready.clear(entry -> {});
         deadLetters.clear(entry -> {});
         unacked.clear();
@@ -363,12 +364,14 @@ public final class MessageQueue {
     /** Does what is due. To be called at {@link #nextDeadline}, or later. */
     public void tick(long nowMillis) {
         ready.resume();
+        forwarding.paging.pager.resume();
         feed.dropOverflow();
         feed.dropExpired(nowMillis);
         if (lease.expire(nowMillis)) {
             output.unused(UnusedReason.EXPIRED);
         }
-        deadLetters.tick(nowMillis);
+        forwarding.retry(nowMillis);
+        deadLetters.send();
         consumers.tick(nowMillis);
         deliveries.deliverReady(nowMillis);
     }
@@ -377,7 +380,7 @@ public final class MessageQueue {
     public long nextDeadline() {
         return Math.min(
                 Math.min(lease.endMillis(), consumers.awaitedUntilMillis()),
-                Math.min(deadLetters.retryAtMillis(), feed.nextDeadline()));
+                Math.min(forwarding.retryAtMillis(), feed.nextDeadline()));
     }
 
     // The log.
@@ -405,6 +408,9 @@ public final class MessageQueue {
             return;
         } else if (loaded.ticket() == PagedSequence.DEAD) {
             deadLetters.loaded(loaded);
+        } else if (loaded.ticket() == ForwardPaging.TICKET) {
+            forwarding.paging.loaded(loaded);
+            forwarding.retry(nowMillis);
         } else {
             ready.loaded(loaded);
         }
@@ -437,6 +443,7 @@ public final class MessageQueue {
     /** Pages out the end of the queue, until about so much is in memory. Has no effect if the log cannot load. */
     public void pageOut(long keepBytes) {
         if (storage.log().loads() && !isClosed) {
+            forwarding.paging.pageOut(keepBytes);
             deadLetters.pageOut(keepBytes);
             ready.pageOut(keepBytes);
         }

@@ -18,6 +18,8 @@ public final class Publication implements Sized {
 
     private static final Receiver<Publication> ACCEPTED = publication -> publication.answered(PublishOutcome.ACCEPTED);
     private static final Receiver<Publication> DELETED = publication -> publication.answered(PublishOutcome.DELETED);
+    private static final Receiver<Publication> DEAD_LETTERED =
+            publication -> publication.answered(PublishOutcome.DEAD_LETTERED);
     private static final Receiver<Publication> REFUSED = publication -> publication.answered(PublishOutcome.REFUSED);
     private static final Receiver<Publication> UNREACHABLE =
             publication -> publication.answered(PublishOutcome.UNREACHABLE);
@@ -89,6 +91,7 @@ public final class Publication implements Sized {
         Receiver<Publication> answer = switch (outcome) {
             case ACCEPTED -> ACCEPTED;
             case DELETED -> DELETED;
+            case DEAD_LETTERED -> DEAD_LETTERED;
             case REFUSED -> REFUSED;
             case UNREACHABLE -> UNREACHABLE;
             case STALE -> STALE;

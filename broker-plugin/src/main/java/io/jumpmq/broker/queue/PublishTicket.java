@@ -10,6 +10,11 @@ public interface PublishTicket {
     /** The queue is full and refuses new messages. */
     void refused();
 
+    /** The queue has refused the message, and holds it safely for its dead-letter exchange. */
+    default void deadLettered() {
+        refused();
+    }
+
     /** The queue stopped leading before the message was safe. Its successor may or may not have it. */
     void abandoned();
 

@@ -6,16 +6,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a queue asks of its broker. Called on the queue's loop, in the middle of the queue's work: take note and return;
  * whatever is wanted of the queue in answer has to wait until its call has ended.
+ *
+ * <p>As a {@link ForwardOutput} it takes the dead letters. The log keeps each original until its dead letter is safe.
  */
-public interface QueueOutput {
-    /**
-     * A message has left the queue and is to be published to the dead-letter exchange; called only if the queue has
-     * one. Answered with {@link MessageQueue#deadLettered} once the dead letter is as safe as the message was (or has
-     * nowhere to go): until then the log keeps the original, so that a crash in between loses nothing. One that is to be sent again is answered with {@link
-     * MessageQueue#deadLetterFailed}.
-     */
-    void deadLetter(QueueEntry entry, DeathReason reason);
-
+public interface QueueOutput extends ForwardOutput {
     /** The delivery limit of a quorum queue for which neither an argument nor a policy sets one; {@link Integer#MAX_VALUE}: none. */
     default int defaultDeliveryLimit() {
         return Integer.MAX_VALUE;
@@ -44,11 +38,6 @@ public interface QueueOutput {
     /** How much of what is ready the queue may keep in memory now; more would be paged out again. */
     default long keepBytes() {
         return Long.MAX_VALUE;
-    }
-
-    /** Whether another dead letter may be sent. If not, an answer to one or a {@link MessageQueue#tick} follows when credit is back. */
-    default boolean hasDeadLetterCredit() {
-        return true;
     }
 
     /** Null unless the queue holds the messages of a delayed exchange. Asked once, when the queue is created. */

@@ -17,6 +17,7 @@ public final class QueueStatistics {
     private final UnackedMessages unacked;
     private final Consumers consumers;
     private final DeadLettering deadLetters;
+    private final Forwarding forwarding;
     private final QueueStorage storage;
     private final QueueCounters counters;
     private final int pagedOutBytes;
@@ -26,6 +27,7 @@ public final class QueueStatistics {
             UnackedMessages unacked,
             Consumers consumers,
             DeadLettering deadLetters,
+            Forwarding forwarding,
             QueueStorage storage,
             QueueCounters counters) {
         this.ready = ready;
@@ -33,6 +35,7 @@ public final class QueueStatistics {
         this.unacked = unacked;
         this.consumers = consumers;
         this.deadLetters = deadLetters;
+        this.forwarding = forwarding;
         this.storage = storage;
         this.counters = counters;
     }
@@ -53,6 +56,7 @@ public final class QueueStatistics {
         ready.forEachHeld(held::add);
         unacked.entries().forEach(held::add);
         deadLetters.forEachHeld(held::add);
+        forwarding.paging.forEachHeld(held::add);
         held.sort(Comparator.comparingLong(QueueEntry::position));
         return held;
     }
@@ -94,6 +98,7 @@ public final class QueueStatistics {
                 + storage.headerBytes()
                 + (long) storage.pagedOut.count * pagedOutBytes
                 + deadLetters.indexBytes()
+                + forwarding.indexBytes()
                 + storage.reservedBytes();
     }
 
@@ -110,7 +115,7 @@ public final class QueueStatistics {
                 heldBytes(),
                 storage.persistent.count,
                 storage.persistent.bytes,
-                ready.isStopped(),
+                ready.isStopped() || forwarding.paging.pager.isStopped(),
                 consumers.count(),
                 active == null ? null : active.tag(),
                 counters);

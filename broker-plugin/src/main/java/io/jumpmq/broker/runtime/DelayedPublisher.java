@@ -9,27 +9,22 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.DelayOutput;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueEntry;
-import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.metrics.QueueEvent;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Routes the due messages of a holding queue through its delayed exchange. On the queue's loop. */
-final class DelayedPublisher implements DelayOutput {
+final class DelayedPublisher implements DelayOutput, Forwarder.Failures {
     private static final long REPORT_INTERVAL_MILLIS = 60_000;
+    private static final Forwarder.Failures AWAIT_EXCHANGE = (outcome, target) -> true;
 
     private final QueueContext context;
     private final QueueRecord queue;
     private final Loop loop;
     private final QueueMailbox mailbox;
     private final Forwarder forwarder;
-    private final VirtualHost.Routing routing = new VirtualHost.Routing();
-
-    /** The destinations that have failed since the last retry. A later message must not overtake the failed one there. */
-    private final Set<QueuePort> failed = new HashSet<>();
+    private final VirtualHost.Routing firstRouting = new VirtualHost.Routing();
 
     private long quietUntilMillis = Long.MIN_VALUE;
 
@@ -52,70 +47,35 @@ final class DelayedPublisher implements DelayOutput {
     }
 
     @Override
-    public void retry() {
-        failed.clear();
+    public Route route(QueueEntry entry) {
+        return route(entry, firstRouting);
     }
 
     @Override
-    public void release(QueueEntry entry, Answer answer) {
+    public Route reroute(QueueEntry entry) {
+        return route(entry, VirtualHost.Routing.uncounted());
+    }
+
+    private Route route(QueueEntry entry, VirtualHost.Routing routing) {
+        Message message = Delay.elapsed(entry.message());
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
         ExchangeRecord exchange = vhost == null ? null : vhost.exchange(String.valueOf(queue.delayedExchange()));
         if (vhost == null || exchange == null || exchange.waitsForType()) {
-            mailbox.send(loop, () -> answer.answered(entry, false, loop.nowMillis()));
-        } else {
-            Message message = Delay.elapsed(entry.message());
-            forwarder.send(entry, message, new Release(entry, message, vhost, exchange, answer));
+            return forwarder.route(message, Stream.of(), AWAIT_EXCHANGE);
         }
+        vhost.routeDue(exchange, message, routing);
+        return forwarder.route(message, Forwarder.queues(routing), this);
     }
 
-    private final class Release implements Forwarder.Job {
-        private final QueueEntry entry;
-        private final Message message;
-        private final VirtualHost vhost;
-        private final ExchangeRecord exchange;
-        private final Answer answer;
-
-        Release(QueueEntry entry, Message message, VirtualHost vhost, ExchangeRecord exchange, Answer answer) {
-            this.entry = entry;
-            this.message = message;
-            this.vhost = vhost;
-            this.exchange = exchange;
-            this.answer = answer;
+    @Override
+    public boolean retries(PublishOutcome outcome, @Nullable QueueRecord target) {
+        String exchange = "exchange '" + queue.delayedExchange() + "' in vhost '" + queue.vhost() + "'";
+        if (target == null) {
+            context.counters().drops().count(DropReason.DELAYED_UNROUTABLE, exchange, 1);
+        } else if (loop.nowMillis() >= quietUntilMillis) {
+            quietUntilMillis = loop.nowMillis() + REPORT_INTERVAL_MILLIS;
+            context.queues().report(queue, new QueueEvent.Retrying(exchange, target.name()));
         }
-
-        @Override
-        public List<QueuePort> route() {
-            vhost.routeDue(exchange, message, routing);
-            return IntStream.range(0, routing.queues().size())
-                    .mapToObj(i -> routing.queues().get(i).port())
-                    .toList();
-        }
-
-        @Override
-        public boolean defers(QueuePort target) {
-            return failed.contains(target);
-        }
-
-        @Override
-        public void failedAt(QueuePort target) {
-            failed.add(target);
-            if (loop.nowMillis() >= quietUntilMillis) {
-                quietUntilMillis = loop.nowMillis() + REPORT_INTERVAL_MILLIS;
-                context.queues().report(queue, new QueueEvent.Retrying(exchange.toString(), target.name()));
-            }
-        }
-
-        @Override
-        public void answered(PublishOutcome worst) {
-            boolean isUnroutable = worst == PublishOutcome.UNROUTABLE;
-            boolean isDone = isUnroutable || worst == PublishOutcome.ACCEPTED;
-            if (isUnroutable) {
-                context.counters().drops().count(DropReason.DELAYED_UNROUTABLE, exchange, 1);
-            }
-            if (isDone) {
-                forwarder.forget(entry);
-            }
-            answer.answered(entry, isDone, loop.nowMillis());
-        }
+        return target != null;
     }
 }

@@ -1,45 +1,55 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.ForwardOutput.Answer;
+import io.jumpmq.broker.queue.ForwardOutput.Result;
+import io.jumpmq.broker.queue.ForwardOutput.Route;
+import io.jumpmq.broker.queue.ForwardOutput.Target;
 import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
-import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueuePort;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.EnumSet;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.WeakHashMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes what leaves a queue for an exchange: dead letters, or delayed messages that are due. On the queue's loop. Each target answers
- * for itself, so a message that is sent again goes only to those that lack it.
+ * Publishes what leaves a queue for an exchange: dead letters, or delayed messages that are due. On the queue's loop.
  *
  * <p>Like any publisher it has limited credit: a window of bytes in flight, and little more once a target's node is congested. Unlike a
  * client it gets that little again whenever the target is empty, because draining the queue may be what ends an alarm.
  */
 final class Forwarder {
-    /** One attempt to forward a message. */
-    interface Job {
-        /** Its targets by the current catalog. */
-        List<QueuePort> route();
+    /** Decides what becomes of a message that a target has not taken. */
+    interface Failures {
+        /**
+         * Returns whether to send the message again. If not, it counts the drop.
+         *
+         * @param queue null if the message has no route
+         */
+        boolean retries(PublishOutcome outcome, @Nullable QueueRecord queue);
+    }
 
-        /** Whether the attempt fails at this target without being made. */
-        default boolean defers(QueuePort target) {
-            return false;
+    private record QueueTarget(Forwarder forwarder, QueueRecord queue, Failures failures) implements Target {
+        @Override
+        public void send(Message message, Answer answer) {
+            forwarder.unanswered++;
+            forwarder.sendTo(
+                    queue.port(), message, (sent, outcome) -> forwarder.answer(answer, outcome, queue, failures));
         }
+    }
 
-        default void failedAt(QueuePort target) {}
-
-        /** Takes the worst answer of the targets, in a call of its own: the queue's core may be at work. */
-        void answered(PublishOutcome worst);
+    private record NoRoute(Forwarder forwarder, Failures failures) implements Target {
+        @Override
+        public void send(Message message, Answer answer) {
+            forwarder.unanswered++;
+            forwarder.answer(answer, PublishOutcome.UNROUTABLE, null, failures);
+        }
     }
 
     private static final long PAUSE_MILLIS = 500;
@@ -53,9 +63,6 @@ final class Forwarder {
     private final Loop home;
     private final QueueMailbox mailbox;
     private final Runnable onCredit;
-
-    /** The targets that have taken a message that others have refused. Weak: its queue may be purged meanwhile. */
-    private final Map<QueueEntry, Set<QueuePort>> taken = new WeakHashMap<>(1);
 
     /** What those take that have no answer yet. */
     private long openBytes;
@@ -82,55 +89,29 @@ final class Forwarder {
         this.mailbox = mailbox;
     }
 
-    /** Sends the message for an entry to those of its targets that do not have it yet. */
-    void send(QueueEntry entry, Message message, Job job) {
-        unanswered++;
-        send(message, job, taken.computeIfAbsent(entry, unused -> new HashSet<>()));
+    /** The route of a message to these queues, of which there may be none. */
+    Route route(Message message, Stream<QueueRecord> queues, Failures failures) {
+        List<Target> targets = queues.<Target>map(queue -> new QueueTarget(this, queue, failures))
+                .toList();
+        return new Route(message, targets.isEmpty() ? List.of(new NoRoute(this, failures)) : targets);
     }
 
-    private void send(Message message, Job job, Set<QueuePort> takers) {
-        Set<PublishOutcome> outcomes = EnumSet.of(PublishOutcome.UNROUTABLE);
-        List<QueuePort> missing = new ArrayList<>();
-        for (QueuePort target : job.route()) {
-            if (takers.contains(target)) {
-                outcomes.add(PublishOutcome.ACCEPTED);
-            } else if (job.defers(target)) {
-                outcomes.add(PublishOutcome.UNREACHABLE);
-            } else {
-                missing.add(target);
-            }
-        }
-        if (!takers.isEmpty()) {
-            outcomes.add(PublishOutcome.ACCEPTED);
-        }
-        if (missing.isEmpty()) {
-            answer(job, Collections.max(outcomes));
-        }
-        int[] open = {missing.size()};
-        for (QueuePort target : missing) {
-            sendTo(target, message, (settled, outcome) -> {
-                outcomes.add(outcome);
-                if (outcome == PublishOutcome.ACCEPTED) {
-                    takers.add(target);
-                } else if (outcome != PublishOutcome.DELETED) {
-                    job.failedAt(target);
-                }
-                if (--open[0] > 0) {
-                    return;
-                }
-                if (outcomes.contains(PublishOutcome.DELETED)) {
-                    send(message, job, takers); // The catalog has changed since it was routed.
-                } else {
-                    answer(job, Collections.max(outcomes));
-                }
-            });
-        }
+    /** The queues that a routing has found. */
+    static Stream<QueueRecord> queues(VirtualHost.Routing routing) {
+        return IntStream.range(0, routing.queues().size()).mapToObj(routing.queues()::get);
     }
 
-    private void answer(Job job, PublishOutcome worst) {
+    /** Answers in a call of its own, because the queue's core may be at work. */
+    private void answer(Answer answer, PublishOutcome outcome, @Nullable QueueRecord queue, Failures failures) {
         mailbox.send(home, () -> {
             unanswered--;
-            job.answered(worst);
+            Result result = switch (outcome) {
+                case ACCEPTED, DEAD_LETTERED -> Result.DONE;
+                case DELETED -> Result.DELETED;
+                case UNROUTABLE, REFUSED, UNREACHABLE, STALE, UNKNOWN ->
+                    failures.retries(outcome, queue) ? Result.FAILED : Result.DONE;
+            };
+            answer.answered(result, home.nowMillis());
         });
     }
 
@@ -199,10 +180,5 @@ final class Forwarder {
         isAsking = false;
         aheadBytes = 0;
         onCredit.run();
-    }
-
-    /** A message is safe, or given up. */
-    void forget(QueueEntry entry) {
-        taken.remove(entry);
     }
 }

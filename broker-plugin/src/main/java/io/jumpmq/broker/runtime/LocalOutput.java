@@ -1,6 +1,5 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -14,18 +13,16 @@ import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueEntry;
 import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueueOutput;
-import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.UnusedReason;
 import io.jumpmq.broker.runtime.DeathCounters.Strategy;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.metrics.QueueEvent;
-import java.util.Arrays;
-import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Connects a queue's core to its node: dead letters, memory, counters and deletion. On the queue's loop. */
-final class LocalOutput implements QueueOutput {
+final class LocalOutput implements QueueOutput, Forwarder.Failures {
 
     private final QueueContext context;
     private final QueueRecord queue;
@@ -70,61 +67,55 @@ final class LocalOutput implements QueueOutput {
     }
 
     @Override
-    public void deadLetter(QueueEntry entry, DeathReason reason) {
-        String exchange = String.valueOf(core.settings().deadLetterExchange());
-        DeadLetter letter = DeadLetter.of(entry, reason, queue.name(), core.settings(), loop.wallMillis());
-        forwarder.send(entry, letter.message(), new Forwarder.Job() {
-            @Override
-            public List<QueuePort> route() {
-                return targets(letter, exchange);
-            }
-
-            @Override
-            public void answered(PublishOutcome worst) {
-                deadLettered(entry, failure(worst));
-            }
-        });
+    public Route route(QueueEntry entry) {
+        return route(entry, new VirtualHost.Routing());
     }
 
-    private List<QueuePort> targets(DeadLetter letter, String exchangeName) {
-        Catalog catalog = context.commands().catalog();
-        VirtualHost vhost = catalog.vhost(queue.vhost());
-        ExchangeRecord exchange = vhost == null ? null : vhost.exchange(exchangeName);
+    @Override
+    public Route reroute(QueueEntry entry) {
+        return route(entry, VirtualHost.Routing.uncounted());
+    }
+
+    private Route route(QueueEntry entry, VirtualHost.Routing routing) {
+        DeadLetter letter = DeadLetter.of(entry, queue.name(), core.settings(), loop.wallMillis());
+        return forwarder.route(letter.message(), targets(letter, routing), this);
+    }
+
+    private Stream<QueueRecord> targets(DeadLetter letter, VirtualHost.Routing routing) {
+        String exchangeName = core.settings().deadLetterExchange();
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        ExchangeRecord exchange = vhost == null || exchangeName == null ? null : vhost.exchange(exchangeName);
         if (vhost == null || exchange == null) {
-            return List.of();
+            return Stream.of();
         }
-        Publisher publisher = new Publisher(catalog, context.counters().drops(), vhost, loop);
-        return Arrays.stream(publisher.routeOrDrop(exchange, letter.message()))
-                .filter(target -> !letter.closesCycle(target.name()))
-                .toList();
+        vhost.routeOrDrop(exchange, letter.message(), routing);
+        return Forwarder.queues(routing).filter(target -> !letter.closesCycle(target.name()));
     }
 
-    private static @Nullable DropReason failure(PublishOutcome worst) {
-        return switch (worst) {
-            case ACCEPTED -> null;
+    @Override
+    public boolean retries(PublishOutcome outcome, @Nullable QueueRecord target) {
+        DropReason failure = switch (outcome) {
             case UNROUTABLE -> DropReason.DEAD_LETTER_UNROUTABLE;
             case REFUSED -> DropReason.DEAD_LETTER_REFUSED;
-            case DELETED, UNREACHABLE, STALE, UNKNOWN -> DropReason.DEAD_LETTER_UNREACHABLE;
+            default -> DropReason.DEAD_LETTER_UNREACHABLE;
         };
-    }
-
-    private void deadLettered(QueueEntry entry, @Nullable DropReason failure) {
-        boolean atLeastOnce = core.settings().deadLettersAtLeastOnce();
-        if (failure != null && (atLeastOnce || (failure == DropReason.DEAD_LETTER_UNREACHABLE && deletion.isOpen()))) {
-            core.deadLetterFailed(entry, loop.nowMillis());
-            return;
-        } else if (failure != null) {
+        boolean retries = core.settings().deadLettersAtLeastOnce()
+                || (failure == DropReason.DEAD_LETTER_UNREACHABLE && deletion.isOpen());
+        if (!retries) {
             context.counters().drops().count(failure, queue, 1);
         }
-        forwarder.forget(entry);
-        core.deadLettered(entry);
-        if (atLeastOnce) {
+        return retries;
+    }
+
+    @Override
+    public void forwarded() {
+        if (core.settings().deadLettersAtLeastOnce()) {
             context.counters().deaths(loop).confirmed();
         }
     }
 
     @Override
-    public boolean hasDeadLetterCredit() {
+    public boolean hasCredit() {
         return forwarder.hasCredit();
     }
 

@@ -116,6 +116,11 @@ final class LocalPublishes {
         }
 
         @Override
+        public void deadLettered() {
+            publication.answer(loop, PublishOutcome.DEAD_LETTERED);
+        }
+
+        @Override
         public void abandoned() {
             publication.answer(loop, PublishOutcome.UNKNOWN);
         }

@@ -401,6 +401,7 @@ final class HomeLane implements LaneHandler {
     public boolean extended(int extension, ByteBuf content) {
         switch (extension) {
             case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
+            case Numbers.DEAD_LETTERED -> publishes.settled(content.readLong(), PublishOutcome.DEAD_LETTERED);
             case Numbers.HELLO -> homeVersion = content.readInt();
             default -> {
                 return false;

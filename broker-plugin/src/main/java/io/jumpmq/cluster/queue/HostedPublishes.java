@@ -231,7 +231,11 @@ final class HostedPublishes implements ConfirmWindow.Output {
 
     @Override
     public void nack(long number) {
-        tell(number, Objects.requireNonNull(failures.remove(number)));
+        PublishOutcome outcome = Objects.requireNonNull(failures.remove(number));
+        if (outcome == PublishOutcome.DEAD_LETTERED) {
+            outbox.extend(Numbers.DEAD_LETTERED, Unpooled.copyLong(number));
+        }
+        tell(number, outcome.isRefusal() ? PublishOutcome.REFUSED : outcome);
     }
 
     private void tell(long number, PublishOutcome outcome) {

@@ -69,8 +69,9 @@ public final class BasicFormat implements MessageFormat {
 
         @Override
         public MessageHeader with(String name, long value) {
+            Object field = value == (int) value ? (Object) (int) value : (Object) value;
             return new BasicHeader(
-                    EncodedProperties.withHeaders(encoded(), headers().with(name, value)));
+                    EncodedProperties.withHeaders(encoded(), headers().with(name, field)));
         }
 
         @Override

@@ -132,7 +132,7 @@ final class TransactionMode implements ChannelMode {
         /** What became of one of its messages. */
         void note(PublishOutcome outcome) {
             failed |= outcome != PublishOutcome.ACCEPTED;
-            isLost |= outcome != PublishOutcome.ACCEPTED && outcome != PublishOutcome.REFUSED;
+            isLost |= outcome != PublishOutcome.ACCEPTED && !outcome.isRefusal();
         }
 
         private void giveUp() {

@@ -344,7 +344,11 @@ final class Amqp10Header extends MessageHeader {
     @Override
     public MessageHeader with(String name, long value) {
         MapSection annotations = new MapSection();
-        annotations.symbol(name).writeByte(TypeCode.LONG).writeLong(value);
+        if (value == (int) value) {
+            annotations.symbol(name).writeByte(TypeCode.INT).writeInt((int) value);
+        } else {
+            annotations.symbol(name).writeByte(TypeCode.LONG).writeLong(value);
+        }
         return with(annotations, Set.of(name), encoded()[0]);
     }
 

@@ -25,7 +25,7 @@ class AtLeastOnceTest {
 
     private void fail(QueueEntry... entries) {
         for (QueueEntry entry : entries) {
-            test.queue.deadLetterFailed(entry, test.now);
+            test.output.target.fail(entry, test.now);
         }
     }
 
@@ -41,8 +41,8 @@ class AtLeastOnceTest {
         fail(entry);
         assertThat(log.records).containsExactly("+a", "xa");
         assertThat(test.queue.figures().persistent()).isEqualTo(1);
-        test.pass(DeadLettering.RETRY_MILLIS);
-        test.queue.deadLettered(entry);
+        test.pass(Forwarding.RETRY_MILLIS);
+        test.output.target.confirm(entry, test.now);
         assertThat(log.records).containsExactly("+a", "xa", "-a");
         assertThat(test.queue.figures().persistent()).isZero();
         assertThat(test.queue.figures().dead()).isZero();
@@ -53,8 +53,8 @@ class AtLeastOnceTest {
         List<QueueEntry> entries = rejected("a", "b");
         assertThat(sent()).containsExactly("a rejected", "b rejected");
         fail(entries.get(0), entries.get(1));
-        assertThat(test.queue.nextDeadline()).isEqualTo(test.now + DeadLettering.RETRY_MILLIS);
-        test.pass(DeadLettering.RETRY_MILLIS - 1);
+        assertThat(test.queue.nextDeadline()).isEqualTo(test.now + Forwarding.RETRY_MILLIS);
+        test.pass(Forwarding.RETRY_MILLIS - 1);
         assertThat(sent()).isEmpty();
         test.pass(1);
         assertThat(sent()).containsExactly("a rejected", "b rejected");
@@ -80,11 +80,14 @@ class AtLeastOnceTest {
         String[] bodies = IntStream.range(0, 100).mapToObj(i -> "m" + i).toArray(String[]::new);
         List<QueueEntry> entries = rejected(bodies);
         assertThat(sent()).hasSize(DeadLettering.MAX_IN_FLIGHT);
-        fail(entries.get(0));
-        test.queue.deadLettered(entries.get(1));
+        test.output.target.confirm(entries.get(1), test.now);
         assertThat(sent()).containsExactly("m" + DeadLettering.MAX_IN_FLIGHT + " rejected");
-        test.pass(DeadLettering.RETRY_MILLIS);
-        assertThat(sent()).containsExactly("m0 rejected");
+        List.copyOf(test.output.deadEntries).stream()
+                .filter(entry -> entry != entries.get(1))
+                .forEach(this::fail);
+        assertThat(sent()).isEmpty();
+        test.pass(Forwarding.RETRY_MILLIS);
+        assertThat(sent()).hasSize(Forwarding.MIN_WINDOW).startsWith("m0 rejected", "m2 rejected");
         assertThat(test.queue.figures().dead()).isEqualTo(99);
     }
 
@@ -97,7 +100,7 @@ class AtLeastOnceTest {
         shortQueue.publish("c");
         assertThat(shortQueue.queue.counters().refused()).isEqualTo(1);
         assertThat(shortQueue.queue.statistics().heldMessages()).isEqualTo(2);
-        shortQueue.queue.deadLettered(shortQueue.output.deadEntries.get(0));
+        shortQueue.output.target.confirm(shortQueue.output.deadEntries.get(0), shortQueue.now);
         shortQueue.publish("d");
         assertThat(shortQueue.queue.counters().refused()).isEqualTo(1);
     }
@@ -120,8 +123,8 @@ class AtLeastOnceTest {
                 queue.requeue(entry);
             }
         }
-        queue.queue.deadLetterFailed(queue.output.deadEntries.get(0), queue.now);
-        queue.pass(DeadLettering.RETRY_MILLIS);
+        queue.output.target.fail(queue.output.deadEntries.get(0), queue.now);
+        queue.pass(Forwarding.RETRY_MILLIS);
         assertThat(queue.output.deadLetters).containsExactly("a " + reason.text(), "a " + reason.text());
     }
 
@@ -129,10 +132,10 @@ class AtLeastOnceTest {
     void aPurgeTakesWhatDiedToo() {
         QueueEntry entry = rejected("a").get(0);
         fail(entry);
+        test.pass(Forwarding.RETRY_MILLIS);
         test.publish("b");
         assertThat(test.queue.purge()).isEqualTo(2);
-        test.pass(DeadLettering.RETRY_MILLIS);
-        test.queue.deadLettered(entry);
+        test.output.target.confirm(entry, test.now);
         assertThat(log.records).containsExactly("+a", "xa", "+b", "-a", "-b");
         assertThat(test.queue.figures().dead()).isZero();
     }
@@ -143,7 +146,7 @@ class AtLeastOnceTest {
         fail(entry);
         test.queue.update(Rules.plain().quorum().deadLettering().settings(), test.now);
         assertThat(sent()).containsExactly("a rejected", "a rejected");
-        test.queue.deadLettered(entry);
+        test.output.target.confirm(entry, test.now);
         assertThat(log.records).containsExactly("+a", "xa", "-a");
     }
 
@@ -189,7 +192,7 @@ class AtLeastOnceTest {
     void aPurgeTakesWhatOnlyTheLogHas() {
         PagingTest.PagingLog paging = new PagingTest.PagingLog();
         QueueUnderTest queue = withDeadOnDisk(paging);
-        queue.queue.deadLettered(queue.output.deadEntries.get(0));
+        queue.output.target.confirm(queue.output.deadEntries.get(0), queue.now);
         assertThat(queue.queue.purge()).as("one is on its way from the log").isEqualTo(99);
         paging.answerAll();
         assertThat(paging.kept).isEmpty();
@@ -212,7 +215,7 @@ class AtLeastOnceTest {
     /** Each dead letter is safe as soon as it is sent: all are, once and in their order, and nothing is left. */
     private static void requireAllSent(QueueUnderTest queue, PagingTest.PagingLog paging) {
         for (int i = 0; i < queue.output.deadEntries.size(); i++) {
-            queue.queue.deadLettered(queue.output.deadEntries.get(i));
+            queue.output.target.confirm(queue.output.deadEntries.get(i), queue.now);
             paging.answerAll();
         }
         assertThat(queue.output.deadLetters)
@@ -246,7 +249,7 @@ class AtLeastOnceTest {
         after.consume("c", 0);
         paging.answerAll();
         assertThat(after.channel.bodies()).containsExactly("a", "c");
-        after.queue.deadLettered(after.output.deadEntries.get(0));
+        after.output.target.confirm(after.output.deadEntries.get(0), after.now);
         assertThat(paging.kept).containsOnlyKeys(0L, 2L);
     }
 }

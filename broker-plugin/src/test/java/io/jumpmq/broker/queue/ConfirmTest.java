@@ -137,8 +137,7 @@ class ConfirmTest {
         assertThat(log.records).containsExactly("+a");
 
         QueueEntry dead = dying.output.deadEntries.get(0);
-        dying.queue.deadLettered(dead);
-        dying.queue.deadLettered(dead);
+        dying.output.target.confirm(dead, dying.now);
 
         assertThat(log.records).containsExactly("+a", "-a");
     }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +25,26 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DelayStoryTest implements QueueOutput, DelayOutput {
     private record Pending(long dueMillis, int number) {}
 
-    private record Sent(QueueEntry entry, Answer answer) {}
+    private record Sent(Destination destination, Pending pending, Answer answer) {}
+
+    /** Checks that it gets each message until it has confirmed it, the first released first. */
+    private final class Destination implements Target {
+        final TreeSet<Pending> expected = new TreeSet<>(Comparator.comparing(released::get));
+        boolean isFull;
+        boolean hasFailed;
+        int confirmed;
+
+        @Override
+        public void send(Message message, Answer answer) {
+            assertThat(hasCredit).isTrue();
+            assertThat(pending(message)).isEqualTo(expected.pollFirst());
+            if (hasFailed) {
+                assertThat(sent).as("in flight at a retry").noneMatch(one -> one.destination == this);
+                hasFailed = false;
+            }
+            sent.add(new Sent(this, pending(message), answer));
+        }
+    }
 
     private static final Comparator<Pending> IN_ORDER =
             Comparator.comparingLong(Pending::dueMillis).thenComparingInt(Pending::number);
@@ -32,8 +52,9 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     private final BucketLog log = new BucketLog();
     private final Map<Integer, Pending> undone = new HashMap<>();
     private final TreeSet<Pending> unreleased = new TreeSet<>(IN_ORDER);
-    private final TreeSet<Pending> failed = new TreeSet<>(IN_ORDER);
-    private final TreeSet<Pending> retrying = new TreeSet<>(IN_ORDER);
+    private final Map<Pending, Integer> released = new HashMap<>();
+    private final Map<Pending, Integer> openCopies = new HashMap<>();
+    private final List<Destination> destinations = List.of(new Destination(), new Destination(), new Destination());
     private final List<Sent> sent = new ArrayList<>();
 
     private long now = 1_000;
@@ -117,16 +138,44 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         assertThat(queue.figures().stopped()).isTrue();
     }
 
+    @Test
+    void aFullDestinationDelaysNoOtherAndItsMessagesLeaveMemory() {
+        destinations.get(0).isFull = true;
+        destinations.get(1).isFull = true;
+        for (int i = 0; i < 700; i++) {
+            publish(1);
+        }
+        runFor(100);
+        queue.pageOut(0);
+        assertThat(destinations).extracting(one -> one.confirmed).containsExactly(0, 0, 400);
+        assertThat(queue.figures().pagedOut()).isEqualTo(600);
+
+        runFor(Forwarding.RETRY_MILLIS);
+        assertThat(queue.statistics().heldMessages()).isBetween(1, 2 * Forwarding.MIN_WINDOW);
+
+        destinations.get(1).isFull = false;
+        runFor(Forwarding.RETRY_MILLIS);
+        assertThat(destinations).extracting(one -> one.confirmed).containsExactly(0, 400, 400);
+
+        destinations.get(0).isFull = false;
+        drain();
+        assertThat(destinations).extracting(one -> one.confirmed).containsOnly(400);
+    }
+
+    private void runFor(long millis) {
+        advance(millis);
+        while (!sent.isEmpty() || !log.answers.isEmpty()) {
+            answerLoad();
+            if (!sent.isEmpty()) {
+                answer(sent.size() - 1, !sent.get(sent.size() - 1).destination.isFull);
+            }
+        }
+    }
+
     private void drain() {
         allow(true, true);
         for (int round = 0; round < 1_000 && !undone.isEmpty(); round++) {
-            advance(100);
-            while (!sent.isEmpty() || !log.answers.isEmpty()) {
-                answerLoad();
-                if (!sent.isEmpty()) {
-                    answer(sent.size() - 1, true);
-                }
-            }
+            runFor(100);
         }
         assertThat(undone).isEmpty();
         assertThat(log.kept).isEmpty();
@@ -145,8 +194,8 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         queue.abandon();
         sent.clear();
         log.answers.clear();
-        failed.clear();
-        retrying.clear();
+        destinations.forEach(destination -> destination.expected.clear());
+        released.clear();
         unreleased.addAll(undone.values());
         queue = start();
     }
@@ -188,35 +237,37 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
 
     private void answer(int index, boolean isDone) {
         Sent one = sent.remove(index);
-        Pending pending = pending(one.entry);
         if (isDone) {
-            undone.remove(pending.number);
+            one.destination.confirmed++;
+            if (openCopies.merge(one.pending, -1, Integer::sum) == 0) {
+                undone.remove(one.pending.number);
+            }
         } else {
-            failed.add(pending);
+            one.destination.expected.add(one.pending);
+            one.destination.hasFailed = true;
         }
-        one.answer.answered(one.entry, isDone, now);
+        one.answer.answered(isDone ? Result.DONE : Result.FAILED, now);
     }
 
-    private Pending pending(QueueEntry entry) {
-        return undone.get(Integer.parseInt(new String(entry.message().body(), UTF_8)));
+    private Pending pending(Message message) {
+        return undone.get(Integer.parseInt(new String(message.body(), UTF_8)));
     }
 
+    /** Each seven messages go to the seven non-empty subsets of the destinations. */
     @Override
-    public void release(QueueEntry entry, Answer answer) {
-        Pending pending = pending(entry);
-        assertThat(hasCredit).isTrue();
-        if (retrying.isEmpty()) {
+    public Route route(QueueEntry entry) {
+        Pending pending = pending(entry.message());
+        List<Destination> targets = IntStream.range(0, 3)
+                .filter(i -> ((pending.number % 7 + 1) & (1 << i)) != 0)
+                .mapToObj(destinations::get)
+                .toList();
+        if (released.putIfAbsent(pending, released.size()) == null) {
             assertThat(wallMillis()).isGreaterThan(pending.dueMillis);
+            assertThat(pending).isEqualTo(unreleased.pollFirst());
+            openCopies.put(pending, targets.size());
+            targets.forEach(target -> target.expected.add(pending));
         }
-        assertThat(pending).isEqualTo((retrying.isEmpty() ? unreleased : retrying).pollFirst());
-        sent.add(new Sent(entry, answer));
-    }
-
-    @Override
-    public void retry() {
-        assertThat(sent).as("in flight at a retry").isEmpty();
-        retrying.addAll(failed);
-        failed.clear();
+        return new Route(entry.message(), List.copyOf(targets));
     }
 
     @Override
@@ -237,11 +288,6 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     @Override
     public DelayOutput delays() {
         return this;
-    }
-
-    @Override
-    public void deadLetter(QueueEntry entry, DeathReason reason) {
-        throw new AssertionError("a pending message does not die");
     }
 
     @Override

@@ -48,6 +48,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                     Map.of()),
             keys);
     private final BucketLog log = new BucketLog();
+    private final RecordingTarget target = new RecordingTarget(this::deadLetter);
     private final List<QueueEntry> deadLetters = new ArrayList<>();
 
     /** The consumers that got a message in the current call, by bucket. */
@@ -135,7 +136,12 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     @Override
-    public void deadLetter(QueueEntry entry, DeathReason reason) {
+    public Route route(QueueEntry entry) {
+        return target.route(entry);
+    }
+
+    private void deadLetter(QueueEntry entry) {
+        DeathReason reason = entry.death();
         long position = entry.position();
         trace("  " + position + " dies: " + reason);
         boolean isExcess = position == model.oldest(-1) && model.readyCount() > maxLength;
@@ -180,8 +186,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     /** Does what the queue's runtime does after each call, and checks the invariants that hold between calls. */
     private void afterCall(String step) {
         trace(step);
-        deadLetters.forEach(queue::deadLettered);
-        deadLetters.clear();
+        while (!deadLetters.isEmpty()) {
+            target.confirm(deadLetters.remove(0), now);
+        }
         queue.pageOut(keepBytes);
         if (queue.nextDeadline()
                 <= now) { // Only a load can tell whether the oldest has expired, so the alarm fires at once.

@@ -9,6 +9,7 @@ import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -138,7 +139,9 @@ class PagingTest {
 
         @Override
         public void load(long[] positions, int maxBytes, int ticket) {
-            throw new AssertionError("the queue is not elastic");
+            List<LogListener.Stored> found =
+                    Arrays.stream(positions).limit(7).mapToObj(kept::get).toList();
+            loads.add(() -> Objects.requireNonNull(queue).loaded(new LogListener.Loaded(ticket, found), now));
         }
 
         @Override

@@ -35,6 +35,7 @@ final class QueueModel implements QueueSubject {
         Place place = Place.GONE;
         boolean stored;
         boolean awaitsLog;
+        String answer = " accepted";
         int returns;
 
         @Nullable Client holder;
@@ -181,18 +182,20 @@ final class QueueModel implements QueueSubject {
         item.place = Place.GONE;
         if (tooMuch && settings.overflow() != Overflow.DROP_HEAD) {
             refused++;
-            if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX) {
+            boolean dies = settings.overflow() == Overflow.REJECT_PUBLISH_DLX;
+            item.answer = " refused";
+            if (dies && settings.deadLetterExchange() != null) {
+                store(item, mail);
+            } else {
+                events.add(id + item.answer);
+            }
+            if (item.stored) {
+                events.add("died " + id);
+            }
+            if (dies) {
                 positions++;
-                if (settings.deadLetterExchange() != null
-                        && settings.durable()
-                        && (settings.quorum() || mail.persistent())) {
-                    item.stored = true;
-                    events.add("append " + item + "@" + item.position);
-                    events.add("died " + id);
-                }
                 die(item, DeathReason.MAXLEN);
             }
-            events.add(id + " refused");
             return;
         }
         positions++;
@@ -224,7 +227,7 @@ final class QueueModel implements QueueSubject {
         if (persistent && item.position % 4 != 0) {
             item.awaitsLog = true;
         } else {
-            events.add(item.id + " accepted");
+            events.add(item.id + item.answer);
         }
     }
 
@@ -233,7 +236,7 @@ final class QueueModel implements QueueSubject {
         for (Item item : items.values()) {
             if (item.awaitsLog && item.position <= position) {
                 item.awaitsLog = false;
-                events.add(item.id + " accepted");
+                events.add(item.id + item.answer);
             }
         }
     }
@@ -335,7 +338,7 @@ final class QueueModel implements QueueSubject {
         }
         if (item.awaitsLog) {
             item.awaitsLog = false;
-            events.add(item.id + " accepted");
+            events.add(item.id + item.answer);
         }
     }
 

@@ -17,6 +17,7 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
     private final IdentityHashMap<Message, Integer> ids = new IdentityHashMap<>();
     private final Map<Long, Integer> positions = new HashMap<>();
     private final Map<Integer, Delivery> deliveries = new HashMap<>();
+    private final RecordingTarget target = new RecordingTarget(this::deadLetter);
     private final Map<Integer, QueueEntry> dead = new HashMap<>();
     private final Map<Integer, QueueConsumer> consumers = new HashMap<>();
     private final List<QueueConsumer> present = new ArrayList<>();
@@ -54,7 +55,7 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
 
     @Override
     public void deadLettered(int id) {
-        queue.deadLettered(known(dead.get(id)));
+        target.confirm(known(dead.get(id)), 0);
     }
 
     @Override
@@ -190,7 +191,12 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
     }
 
     @Override
-    public void deadLetter(QueueEntry entry, DeathReason reason) {
+    public Route route(QueueEntry entry) {
+        return target.route(entry);
+    }
+
+    private void deadLetter(QueueEntry entry) {
+        DeathReason reason = entry.death();
         dead.put(id(entry.message()), entry);
         events.add("dead " + told(entry) + " " + reason);
     }

@@ -13,13 +13,14 @@ final class RecordingOutput implements QueueOutput {
     final List<UnusedReason> unused = new ArrayList<>();
     final List<QueueEvent> events = new ArrayList<>();
 
+    final RecordingTarget target = new RecordingTarget(this::deadLetter);
     long keepBytes = Long.MAX_VALUE;
     int defaultDeliveryLimit = Integer.MAX_VALUE;
     boolean hasCredit = true;
     boolean hasMemory = true;
 
     @Override
-    public boolean hasDeadLetterCredit() {
+    public boolean hasCredit() {
         return hasCredit;
     }
 
@@ -44,7 +45,12 @@ final class RecordingOutput implements QueueOutput {
     }
 
     @Override
-    public void deadLetter(QueueEntry entry, DeathReason reason) {
+    public Route route(QueueEntry entry) {
+        return target.route(entry);
+    }
+
+    private void deadLetter(QueueEntry entry) {
+        DeathReason reason = entry.death();
         deadLetters.add(RecordingChannel.body(entry.message()) + " " + reason.text());
         deadEntries.add(entry);
     }

@@ -2,7 +2,9 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -53,12 +55,15 @@ class WaitingDeadLettersTest {
         QueueUnderTest test = queue(Rules.plain().messageTtl(10));
         test.publish(bodies(20));
         test.pass(10);
-        test.output.deadEntries.forEach(entry -> test.queue.deadLetterFailed(entry, test.now));
+        test.output.deadEntries.forEach(entry -> test.output.target.fail(entry, test.now));
         test.output.deadLetters.clear();
+        test.output.deadEntries.clear();
         test.queue.pageOut(0);
         assertThat(test.queue.statistics().heldMessages()).isZero();
 
-        test.pass(DeadLettering.RETRY_MILLIS);
+        test.pass(Forwarding.RETRY_MILLIS);
+        log.answerAll(test.now);
+        test.output.deadEntries.forEach(entry -> test.output.target.confirm(entry, test.now));
         requireSentInOrder(test, 20, "expired");
     }
 
@@ -107,5 +112,18 @@ class WaitingDeadLettersTest {
         test.output.hasMemory = true;
         test.pass(0);
         requireSentInOrder(test, 3, "expired");
+    }
+
+    @Test
+    void aDeadLetteredRefusalIsAnsweredOnlyOnceItIsStored() {
+        Rules rules = Rules.plain().quorum().maxLength(0).overflow(QueueSettings.Overflow.REJECT_PUBLISH_DLX);
+        QueueUnderTest test = new QueueUnderTest(rules.deadLettering(), new SlowLog());
+        List<String> answers = new ArrayList<>();
+
+        test.queue.publish(Letter.of("a").message(), new RecordingTicket("", answers), test.now);
+        assertThat(answers).isEmpty();
+
+        test.queue.durable(0);
+        assertThat(answers).containsExactly("refused");
     }
 }

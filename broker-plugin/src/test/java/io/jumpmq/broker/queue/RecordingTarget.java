@@ -1,0 +1,37 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.message.Message;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** The only target of a queue's forwarded messages. It answers when the test says so. */
+final class RecordingTarget implements ForwardOutput.Target {
+    private final Consumer<QueueEntry> onSend;
+    private final Map<QueueEntry, ForwardOutput.Answer> unanswered = new HashMap<>();
+    private QueueEntry routed;
+
+    RecordingTarget(Consumer<QueueEntry> onSend) {
+        this.onSend = onSend;
+    }
+
+    ForwardOutput.Route route(QueueEntry entry) {
+        routed = entry;
+        return new ForwardOutput.Route(entry.message(), List.of(this));
+    }
+
+    @Override
+    public void send(Message message, ForwardOutput.Answer answer) {
+        unanswered.put(routed, answer);
+        onSend.accept(routed);
+    }
+
+    void confirm(QueueEntry entry, long nowMillis) {
+        unanswered.remove(entry).answered(ForwardOutput.Result.DONE, nowMillis);
+    }
+
+    void fail(QueueEntry entry, long nowMillis) {
+        unanswered.remove(entry).answered(ForwardOutput.Result.FAILED, nowMillis);
+    }
+}

@@ -1,0 +1,119 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Delayed messages and at-least-once dead letters for a queue that is full, on their own node or on another. */
+class FullDestinationTest {
+    private static final int CHANNEL = 1;
+
+    private final ClusterOfBrokers cluster = new ClusterOfBrokers(new SplittableRandom(1), Flaw.none());
+
+    private final List<SimulatedClient> clients;
+    private final SimulatedClient client;
+
+    /** Both {@code later} and {@code amq.fanout} lead to {@code amq.direct}: by a delay, and by a dead letter. */
+    FullDestinationTest() throws IOException {
+        cluster.addThree();
+        clients = cluster.nodes().stream().map(FullDestinationTest::connect).toList();
+        client = clients.get(0);
+        FieldTable arguments = FieldTable.of(Map.of("x-delayed-type", "fanout"));
+        client.send(
+                CHANNEL,
+                new Method.ExchangeDeclare("later", "x-delayed-message", false, true, false, false, false, arguments));
+        client.send(CHANNEL, new Method.ExchangeBind("amq.direct", "later", "", false, FieldTable.EMPTY));
+        declare(
+                0,
+                "dying",
+                Map.of(
+                        "x-queue-type",
+                        "quorum",
+                        "x-message-ttl",
+                        1,
+                        "x-overflow",
+                        "reject-publish",
+                        "x-dead-letter-strategy",
+                        "at-least-once",
+                        "x-dead-letter-exchange",
+                        "amq.direct"));
+        client.send(CHANNEL, new Method.QueueBind("dying", "amq.fanout", "", false, FieldTable.EMPTY));
+        declare(0, "other", Map.of());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"later, 0, classic", "later, 1, quorum", "amq.fanout, 1, classic"})
+    void anOverflowIsDeadLetteredOnce(String exchange, int node, String type) {
+        declare(
+                node,
+                "full",
+                Map.of(
+                        "x-queue-type",
+                        type,
+                        "x-max-length",
+                        1,
+                        "x-overflow",
+                        "reject-publish-dlx",
+                        "x-dead-letter-exchange",
+                        "",
+                        "x-dead-letter-routing-key",
+                        "other"));
+
+        publish(exchange, "full", 4);
+
+        assertThat(figures(0, "other").ready()).isEqualTo(3);
+        assertThat(figures(node, "full").ready()).isOne();
+        assertThat(pending()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"later, full", "amq.fanout, full", "amq.fanout, unbound"})
+    void messagesThatWaitDelayNoOtherQueue(String exchange, String key) {
+        declare(1, "full", Map.of("x-max-length", 0, "x-overflow", "reject-publish-dlx")); // No dead-letter exchange.
+
+        publish(exchange, key, 100);
+        publish(exchange, "other", 1);
+
+        assertThat(figures(0, "other").ready()).isOne();
+        assertThat(pending()).isEqualTo(100);
+    }
+
+    private static SimulatedClient connect(ClusteredNode node) {
+        SimulatedClient client =
+                new SimulatedClient(node.broker(), 1, node.broker().loops().get(0), (channel, method, content) -> {});
+        client.send(CHANNEL, new Method.ChannelOpen());
+        return client;
+    }
+
+    private void declare(int node, String queue, Map<String, Object> arguments) {
+        SimulatedClient there = clients.get(node);
+        there.send(CHANNEL, new Method.QueueDeclare(queue, false, true, false, false, false, FieldTable.of(arguments)));
+        there.send(CHANNEL, new Method.QueueBind(queue, "amq.direct", queue, false, FieldTable.EMPTY));
+        cluster.run(1_000);
+    }
+
+    private void publish(String exchange, String key, int count) {
+        for (int i = 0; i < count; i++) {
+            client.publish(
+                    CHANNEL, exchange, key, SimulatedClient.PERSISTENT.with(FieldTable.of(Map.of("x-delay", 1))), "m");
+        }
+        cluster.run(3_000);
+    }
+
+    private int pending() {
+        return figures(0, "amq.delayed.later").ready() + figures(0, "dying").dead();
+    }
+
+    private QueueFigures figures(int node, String queue) {
+        return cluster.nodes().get(node).broker().vhost().queue(queue).port().figures();
+    }
+}
