@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProxyProtocolTest {
     private static final String V1 = "PROXY TCP4 192.0.2.1 192.0.2.2 40000 5672";
     private static final String V2 = "0d0a0d0a000d0a515549540a";
+    private static final String BEFORE_CHECKSUM = V2 + "21110018c0000207c00002049c4216280200026d71030004";
     private static final byte[] AMQP = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
 
     private static Openssl openssl;
@@ -95,6 +96,7 @@ class ProxyProtocolTest {
         "PROXY TCP6 2001:db8::1 2001:db8::2 40001 5672, \"peer_port\":40001",
         V2 + "2111000cc0000203c00002049c421628, 192.0.2.3:40002 -> 192.0.2.4:5672",
         V2 + "21110011c0000205c00002049c4216280200026d71, \"peer_host\":\"192.0.2.5\"",
+        BEFORE_CHECKSUM + "3beaa1de, 192.0.2.7:40002",
         "PROXY UNKNOWN, \"peer_host\":\"127.0.0.1\"",
         V2 + "20000000, \"peer_host\":\"127.0.0.1\""
     })
@@ -103,6 +105,12 @@ class ProxyProtocolTest {
             assertThat(connection.createChannel().isOpen()).isTrue();
             assertThat(connections()).contains(shown);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {BEFORE_CHECKSUM + "00000000", V2 + "2111000fc0000207c00002049c421628030000"})
+    void aWrongOrEmptyChecksumIsRefused(String header) {
+        assertThatThrownBy(() -> connect(header, "remote")).isInstanceOf(IOException.class);
     }
 
     @Test
