@@ -24,6 +24,9 @@ final class PeekResources {
     private static final int MAX_PAYLOAD_BYTES = 50_000;
     private static final int READ_BYTES = 1 << 20;
 
+    /** Peek can show any message, like a binding with this key. */
+    private static final String ALL_TOPICS = "#";
+
     private final Node node;
     private final Function<Call, Answer> onLeader;
 
@@ -37,12 +40,10 @@ final class PeekResources {
     }
 
     private Answer peek(Call call) {
-        call.require(call.vhost(), Permission.Operation.READ, "queue", call.at("name"));
+        requireRead(call);
         QueueRecord queue = QueueSelection.named(call);
         if (!queue.settings().quorum()) {
             throw HttpError.badRequest(queue + " is a classic queue: only quorum queues support peek");
-        } else if (node.dataDirectory() == null) {
-            throw HttpError.badRequest("peek reads the message store, and this broker has no data directory");
         }
         int position = position(call.at("position"));
         Answer answer;
@@ -55,6 +56,18 @@ final class PeekResources {
             throw new HttpError(404, "not_found", queue + " has no message at position " + position);
         }
         return answer;
+    }
+
+    /** The messages in a delayed exchange's holding queue belong to that exchange. */
+    private static void requireRead(Call call) {
+        QueueRecord queue = call.vhost().queue(call.at("name"));
+        String exchange = queue == null ? null : queue.delayedExchange();
+        if (exchange == null) {
+            call.require(call.vhost(), Permission.Operation.READ, "queue", call.at("name"));
+        } else if (!call.isAdministrator()) {
+            call.require(call.vhost(), Permission.Operation.READ, "exchange", exchange);
+            call.requireTopic(call.vhost(), Permission.Operation.READ, exchange, ALL_TOPICS);
+        }
     }
 
     /** 404 unless this node leads the queue; no document if the queue has fewer messages. */
@@ -91,6 +104,8 @@ final class PeekResources {
         QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
         if (leader == null) {
             throw HttpError.notFound();
+        } else if (node.dataDirectory() == null) {
+            throw HttpError.badRequest("peek reads the message store, and this broker has no data directory");
         }
         CompletableFuture<LogListener.Loaded> loaded = new CompletableFuture<>();
         node.broker()

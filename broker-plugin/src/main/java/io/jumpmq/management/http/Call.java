@@ -132,7 +132,7 @@ public record Call(
         return tagged(MONITORING);
     }
 
-    boolean isAdministrator() {
+    public boolean isAdministrator() {
         return tagged();
     }
 
