@@ -31,7 +31,7 @@ public final class OAuthOptions {
             "additional_scopes_key",
             "claim names, separated by spaces",
             null,
-            "Further claims that hold scopes. Dots separate nested names.");
+            "Further claims that hold scopes. Dots separate nested names; \\. is a dot within a name.");
 
     public static final Option<String> ALIASES = text(
             "scope_aliases.*",

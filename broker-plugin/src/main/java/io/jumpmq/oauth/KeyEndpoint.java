@@ -1,10 +1,11 @@
 package io.jumpmq.oauth;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.nimbusds.jose.jwk.JWK;
-import com.nimbusds.jose.jwk.JWKSet;
-import com.nimbusds.jose.util.JSONObjectUtils;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.jumpmq.text.TextFile;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -13,23 +14,26 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.text.ParseException;
-import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 
 /** The URL where a provider publishes its keys, or the OpenID Connect discovery document that names that URL. */
 public final class KeyEndpoint {
-    /** Of one request, with its body. Discovery and keys together stay within the default handshake timeout. */
+    /** Of one document, with its redirects. Discovery and keys together stay within the default handshake timeout. */
     private static final long TIMEOUT_SECONDS = 4;
 
     private static final int MAX_BYTES = 1 << 20;
+    private static final int MAX_REDIRECTS = 5;
     private static final int OK = 200;
+    private static final Set<Integer> REDIRECTS = Set.of(301, 302, 303, 307, 308);
+    private static final ObjectMapper JSON = new ObjectMapper();
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[::1]");
 
     private final URI uri;
@@ -71,55 +75,81 @@ public final class KeyEndpoint {
         return uri;
     }
 
-    /** The public keys. */
-    CompletableFuture<List<JWK>> fetch() {
-        CompletableFuture<URI> keys =
-                isDiscovery ? get(uri).thenApply(KeyEndpoint::keysUri) : CompletableFuture.completedFuture(uri);
-        return keys.thenCompose(this::get).thenApply(KeyEndpoint::publicKeys);
+    /** The public keys. A failure's message begins with the URL that caused it. */
+    CompletableFuture<KeySet> fetch() {
+        CompletableFuture<URI> keys = isDiscovery ? get(uri, KeyEndpoint::keysUri) : completedFuture(uri);
+        return keys.thenCompose(target -> get(target, KeyEndpoint::publicKeys));
     }
 
-    private static URI keysUri(String document) {
-        try {
-            if (JSONObjectUtils.parse(document).get("jwks_uri") instanceof String url) {
-                return secure(url);
-            }
-            throw failure("the discovery document has no jwks_uri");
-        } catch (ParseException e) {
-            throw failure("the discovery document is not a JSON object");
+    private static URI keysUri(JsonNode document) {
+        if (!document.path("jwks_uri").isTextual()) {
+            throw new IllegalArgumentException("the response is not a discovery document with a jwks_uri");
         }
+        return secure(document.path("jwks_uri").asText());
     }
 
-    private static List<JWK> publicKeys(String document) {
-        try {
-            return JWKSet.parse(document).toPublicJWKSet().getKeys();
-        } catch (ParseException e) {
-            throw failure("the response is not a JWKS");
+    private static KeySet publicKeys(JsonNode document) {
+        if (!document.path("keys").isArray()) {
+            throw new IllegalArgumentException("the response is not a JWKS");
         }
+        return KeySet.of(document.path("keys"));
+    }
+
+    private <T> CompletableFuture<T> get(URI target, Function<JsonNode, T> reader) {
+        return follow(target, MAX_REDIRECTS, System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS))
+                .thenApply(reader)
+                .exceptionally(failure -> {
+                    Throwable cause = failure.getCause();
+                    Object reason = cause instanceof IllegalArgumentException ? cause.getMessage() : cause;
+                    throw new CompletionException(TextFile.visible(target + ": " + reason), cause);
+                });
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // Cancelling has no result.
-    private CompletableFuture<String> get(URI target) {
+    private CompletableFuture<JsonNode> follow(URI target, int redirectsLeft, long deadlineNanos) {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         CompletableFuture<HttpResponse<Void>> request =
                 client.sendAsync(HttpRequest.newBuilder(target).build(), BodyHandlers.ofByteArrayConsumer(chunk -> {
                     chunk.ifPresent(body::writeBytes);
                     if (body.size() > MAX_BYTES) {
-                        throw failure("the response is larger than " + MAX_BYTES + " bytes");
+                        throw new IllegalArgumentException("the response is larger than " + MAX_BYTES + " bytes");
                     }
                 }));
-        CompletableFuture<String> text = request.thenApply(response -> {
-                    if (response.statusCode() != OK) {
-                        throw failure("HTTP status " + response.statusCode());
-                    }
-                    return body.toString(UTF_8);
-                })
-                .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        text.whenComplete((result, failure) -> request.cancel(true)); // Closes the socket after a timeout.
-        return text;
+        CompletableFuture<HttpResponse<Void>> timed =
+                request.copy().orTimeout(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        timed.whenComplete((result, failure) -> request.cancel(true)); // Closes the socket after a timeout.
+        return timed.thenCompose(response -> response.statusCode() == OK
+                ? completedFuture(json(body.toByteArray()))
+                : follow(redirect(response, redirectsLeft), redirectsLeft - 1, deadlineNanos));
     }
 
-    private static CompletionException failure(String reason) {
-        return new CompletionException(new IOException(reason));
+    /** Another origin could supply its own keys, so a redirect must keep the scheme, host and port. */
+    private static URI redirect(HttpResponse<?> response, int redirectsLeft) {
+        URI next = response.headers()
+                .firstValue("Location")
+                .filter(location -> REDIRECTS.contains(response.statusCode()))
+                .map(response.uri()::resolve)
+                .orElseThrow(() -> new IllegalArgumentException("HTTP status " + response.statusCode()));
+        if (!origin(next).equalsIgnoreCase(origin(response.uri()))) {
+            throw new IllegalArgumentException("it redirects to another origin, " + origin(next)
+                    + "; if you trust that, set jwks_uri to the final URL of the keys");
+        } else if (redirectsLeft == 0) {
+            throw new IllegalArgumentException("it redirects more than " + MAX_REDIRECTS + " times");
+        }
+        return next;
+    }
+
+    private static String origin(URI uri) {
+        int defaultPort = "https".equalsIgnoreCase(uri.getScheme()) ? 443 : 80;
+        return uri.getScheme() + "://" + uri.getHost() + ":" + (uri.getPort() < 0 ? defaultPort : uri.getPort());
+    }
+
+    private static JsonNode json(byte[] body) {
+        try {
+            return JSON.readTree(body);
+        } catch (IOException e) {
+            return JSON.missingNode(); // The reader says what it expected.
+        }
     }
 
     @Override

@@ -4,15 +4,16 @@ import static io.jumpmq.oauth.InvalidTokenException.quoted;
 
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSObject;
 import com.nimbusds.jose.crypto.factories.DefaultJWSVerifierFactory;
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.KeyConverter;
 import com.nimbusds.jose.jwk.KeyType;
 import com.nimbusds.jose.jwk.KeyUse;
-import com.nimbusds.jwt.SignedJWT;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.Key;
 import java.text.ParseException;
 import java.util.HashMap;
 import java.util.List;
@@ -78,9 +79,11 @@ public final class Provider {
     }
 
     /** Completes normally if this provider has signed the token; the signature is checked on {@code threads}. */
-    CompletableFuture<Void> verify(SignedJWT jwt, @Nullable String claimedIssuer, Executor threads) {
+    CompletableFuture<Void> verify(JWSObject jwt, @Nullable String claimedIssuer, Executor threads) {
         if (issuer != null && (claimedIssuer == null || !base(issuer).equals(base(claimedIssuer)))) {
-            throw new InvalidTokenException("its issuer is " + quoted(claimedIssuer) + ", not " + issuer);
+            throw new InvalidTokenException("its issuer is " + quoted(claimedIssuer) + ", not " + issuer
+                    + ". If both are the same provider, set jwks_uri to the URL of its keys, and issuer to the"
+                    + " tokens' iss");
         }
         JWSAlgorithm algorithm = jwt.getHeader().getAlgorithm();
         if (!algorithms.contains(algorithm)) {
@@ -119,12 +122,11 @@ public final class Provider {
                 && (key.getKeyUse() == null || key.getKeyUse().equals(KeyUse.SIGNATURE));
     }
 
-    private static boolean hasSigned(JWK key, SignedJWT jwt) {
+    private static boolean hasSigned(JWK key, JWSObject jwt) {
         try {
-            return jwt.verify(new DefaultJWSVerifierFactory()
-                    .createJWSVerifier(
-                            jwt.getHeader(),
-                            KeyConverter.toJavaKeys(List.of(key)).get(0)));
+            List<Key> converted = KeyConverter.toJavaKeys(List.of(key)); // Empty if Java cannot use the key.
+            return !converted.isEmpty()
+                    && jwt.verify(new DefaultJWSVerifierFactory().createJWSVerifier(jwt.getHeader(), converted.get(0)));
         } catch (JOSEException e) {
             return false; // The key's curve or length does not suit the algorithm.
         }

@@ -7,7 +7,6 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,7 +31,7 @@ public final class PublishedKeys {
     private final KeyEndpoint endpoint;
     private final Clock clock;
 
-    private List<JWK> keys = List.of();
+    private KeySet cache = KeySet.EMPTY;
     private @Nullable String lastFailure;
     private CompletableFuture<?> fetch = CompletableFuture.completedFuture(null);
     private long fetchedAtMillis;
@@ -55,14 +54,14 @@ public final class PublishedKeys {
     }
 
     private synchronized List<JWK> cached(String id) {
-        return keys.stream()
+        return cache.keys().stream()
                 .filter(key -> id.equals(Objects.requireNonNullElse(key.getKeyID(), DEFAULT_ID)))
                 .toList();
     }
 
     private synchronized List<JWK> fetched(String id) {
         if (lastFailure != null) {
-            throw new InvalidTokenException("cannot fetch its signing key from " + endpoint + ": " + lastFailure);
+            throw new InvalidTokenException("cannot fetch its signing key from " + lastFailure);
         }
         return cached(id);
     }
@@ -82,22 +81,24 @@ public final class PublishedKeys {
         return fetch;
     }
 
-    private synchronized List<JWK> store(@Nullable List<JWK> published, @Nullable Throwable failure) {
+    private synchronized KeySet store(@Nullable KeySet published, @Nullable Throwable failure) {
         fetchedAtMillis = clock.millis();
         if (published != null) {
-            keys = published;
+            if (!cache.skipped().containsAll(published.skipped())) {
+                LOG.warn("Skipping unusable OAuth 2 signing keys of {}: {}", endpoint, published.skipped());
+            }
+            cache = published;
             lastFailure = null;
-            return keys;
+            return cache;
         }
-        String reason = String.valueOf(failure instanceof CompletionException ? failure.getCause() : failure);
+        String reason = String.valueOf(Objects.requireNonNull(failure).getMessage());
         if (!reason.equals(lastFailure)) {
             LOG.warn(
-                    "Cannot fetch OAuth 2 signing keys from {}: {}. The {} cached keys stay in use",
-                    endpoint,
+                    "Cannot fetch OAuth 2 signing keys from {}. The {} cached keys stay in use",
                     reason,
-                    keys.size());
+                    cache.keys().size());
         }
         lastFailure = reason;
-        return keys;
+        return cache;
     }
 }

@@ -38,6 +38,7 @@ public record ResourceServer(
     /** The second is in Keycloak's requesting party tokens. */
     private static final List<String> STANDARD_SCOPE_CLAIMS = List.of("scope", "authorization.permissions.scopes");
 
+    private static final Pattern UNESCAPED_DOT = Pattern.compile("(?<!\\\\)\\.");
     private static final String TAG = "tag:";
     private static final int MAX_NAME_BYTES = 255;
 
@@ -68,15 +69,17 @@ public record ResourceServer(
 
     /** This server's scopes, without their prefix. */
     private Stream<String> scopes(Map<String, Object> claims) {
-        Stream<String> listed = Stream.concat(STANDARD_SCOPE_CLAIMS.stream(), scopeClaims.stream())
-                .flatMap(path -> at(claims, path))
-                .flatMap(this::scopesIn)
+        Stream<String> standard =
+                STANDARD_SCOPE_CLAIMS.stream().flatMap(path -> at(claims, path)).flatMap(ResourceServer::listed);
+        Stream<String> additional =
+                scopeClaims.stream().flatMap(path -> at(claims, path)).flatMap(this::scopesIn);
+        Stream<String> listed = Stream.concat(standard, additional)
                 .flatMap(scope -> Stream.concat(Stream.of(scope), words(aliases.getOrDefault(scope, ""))));
         Stream<String> requested = type == null ? Stream.empty() : AuthorizationDetails.scopes(claims, id, type);
         return Stream.concat(withoutPrefix(listed, scopePrefix), requested);
     }
 
-    /** The values at a path. A claim's own name may contain dots, as Auth0's URLs do. */
+    /** The values at a path. A dot belongs to a claim's name if it is escaped, or if that name is a URL, as at Auth0. */
     private static Stream<Object> at(@Nullable Object node, String path) {
         if (node instanceof List<?> list) {
             return list.stream().flatMap(element -> at(element, path));
@@ -84,20 +87,23 @@ public record ResourceServer(
         if (!(node instanceof Map<?, ?> map)) {
             return Stream.empty();
         }
-        int dot = path.indexOf('.');
-        return dot < 0 || map.containsKey(path)
-                ? Stream.ofNullable(map.get(path))
-                : at(map.get(path.substring(0, dot)), path.substring(dot + 1));
+        if (path.contains("/") && map.containsKey(path)) {
+            return Stream.ofNullable(map.get(path));
+        }
+        String[] nameAndRest = UNESCAPED_DOT.split(path, 2);
+        Object value = map.get(nameAndRest[0].replace("\\.", "."));
+        return nameAndRest.length == 1 ? Stream.ofNullable(value) : at(value, nameAndRest[1]);
     }
 
-    /** A claim is a space-separated text, a list, or a map from resource server ids to either. */
+    /** An additional claim is a space-separated text, a list, or a map from resource server ids to either. */
     private Stream<String> scopesIn(Object claim) {
         return claim instanceof Map<?, ?> byServer
                 ? listed(byServer.get(id)).map(scope -> id + "." + scope)
                 : listed(claim);
     }
 
-    private static Stream<String> listed(@Nullable Object claim) {
+    /** The words of a text, or the texts of a list. */
+    static Stream<String> listed(@Nullable Object claim) {
         return claim instanceof String text ? words(text) : AuthorizationDetails.texts(claim);
     }
 

@@ -2,8 +2,7 @@ package io.jumpmq.oauth;
 
 import static io.jumpmq.oauth.InvalidTokenException.quoted;
 
-import com.nimbusds.jwt.JWTClaimsSet;
-import com.nimbusds.jwt.SignedJWT;
+import com.nimbusds.jose.JWSObject;
 import io.jumpmq.security.Authenticator.Outcome;
 import io.jumpmq.security.Backend;
 import io.jumpmq.security.Token;
@@ -11,6 +10,7 @@ import java.text.ParseException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -64,21 +64,25 @@ public final class TokenBackend implements Backend.Tokens {
     }
 
     private CompletableFuture<Token> check(String token) {
+        JWSObject jwt = parse(token);
+        Claims claims = Claims.parse(jwt.getPayload().toString());
+        ResourceServer server = server(claims.audience());
+        return server.provider()
+                .verify(jwt, claims.issuer(), threads)
+                .thenApply(signed -> server.grant(claims.values(), expiry(claims, server)));
+    }
+
+    private static JWSObject parse(String token) {
         try {
-            SignedJWT jwt = SignedJWT.parse(token); // Refuses the algorithm "none", and encrypted tokens.
-            JWTClaimsSet claims = jwt.getJWTClaimsSet();
-            ResourceServer server = server(claims.getAudience());
-            return server.provider()
-                    .verify(jwt, claims.getIssuer(), threads)
-                    .thenApply(signed -> server.grant(claims.getClaims(), expiry(claims, server)));
-        } catch (ParseException e) {
-            throw new InvalidTokenException("it is not a signed JWT");
+            // Nimbus would skip characters that are not Base64url.
+            Stream.of(token.split("\\.", -1)).forEach(Base64.getUrlDecoder()::decode);
+            return JWSObject.parse(token); // Refuses the algorithm "none".
+        } catch (ParseException | IllegalArgumentException e) {
+            throw new InvalidTokenException("it is not a signed JWT: " + quoted(e.getMessage()));
         }
     }
 
-    private ResourceServer server(List<String> claim) {
-        List<String> audience =
-                claim.stream().flatMap(one -> Stream.of(one.split(" ", -1))).toList();
+    private ResourceServer server(List<String> audience) {
         List<ResourceServer> named = servers.stream()
                 .filter(server -> audience.contains(server.id()))
                 .toList();
@@ -93,21 +97,19 @@ public final class TokenBackend implements Backend.Tokens {
     }
 
     /** When a token that is valid now expires. */
-    private long expiry(JWTClaimsSet claims, ResourceServer server) {
+    private long expiry(Claims claims, ResourceServer server) {
         Instant now = clock.instant();
-        if (claims.getNotBeforeTime() != null) {
-            Instant start = claims.getNotBeforeTime().toInstant();
-            if (start.isAfter(now.plus(CLOCK_SKEW))) {
-                throw new InvalidTokenException("it is not valid before " + start);
-            }
+        Instant start = claims.time("nbf");
+        if (start != null && start.isAfter(now.plus(CLOCK_SKEW))) {
+            throw new InvalidTokenException("it is not valid before " + start);
         }
-        if (claims.getExpirationTime() == null) {
+        Instant end = claims.time("exp");
+        if (end == null) {
             if (server.requiresExpiry()) {
                 throw new InvalidTokenException("it has no expiry (auth_oauth2.require_exp)");
             }
             return Long.MAX_VALUE;
         }
-        Instant end = claims.getExpirationTime().toInstant();
         if (!end.isAfter(now)) {
             throw new InvalidTokenException("it expired at " + end);
         }

@@ -193,6 +193,8 @@ class OAuthLoginTest {
         assertThat(http("GET", "whoami", basic(":wrong"))).startsWith("429");
 
         assertThat(http("GET", "whoami", basic(":" + token))).contains("200", "\"ada\"", "administrator");
+        String longest = issuer.token("scope", "mq.tag:management", "groups", "x".repeat(10_800));
+        assertThat(http("GET", "whoami", basic(":" + longest))).startsWith("200");
         assertThat(http("PUT", "vhosts/shop", "Bearer " + token)).startsWith("201");
         assertThat(http("PUT", "queues/shop/q", "Bearer " + token)).startsWith("401");
         assertThat(http("PUT", "queues/shop/q", "Bearer " + issuer.token("scope", "mq.tag:management " + ALL)))

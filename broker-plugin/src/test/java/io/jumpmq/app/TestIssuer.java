@@ -93,6 +93,17 @@ final class TestIssuer implements AutoCloseable {
         return lines.toArray(String[]::new);
     }
 
+    /** The URL of a new page that redirects. */
+    String redirect(String name, String location) {
+        server.createContext("/realm/" + name, exchange -> {
+            try (exchange) {
+                exchange.getResponseHeaders().set("Location", location);
+                exchange.sendResponseHeaders(302, -1);
+            }
+        });
+        return url() + "/" + name;
+    }
+
     /** Publishes only this key. */
     void publish(JWK key) {
         keys = new JWKSet(key).toString();

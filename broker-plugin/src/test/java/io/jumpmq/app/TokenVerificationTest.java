@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.Payload;
 import com.nimbusds.jose.PlainObject;
 import com.nimbusds.jose.crypto.ECDSASigner;
 import com.nimbusds.jose.crypto.MACSigner;
@@ -102,7 +103,11 @@ class TokenVerificationTest {
         assertRefused(issuer.token("aud", "other"), "its audience");
         assertRefused(issuer.token("aud", null), "its audience");
         assertRefused(issuer.token("exp", nowSeconds), "it expired at");
-        assertRefused(issuer.token("exp", "never"), "not a signed JWT");
+        assertRefused(issuer.token("exp", "never"), "its claim 'exp' is not a number");
+        assertRefused(issuer.token("exp", -10_000_000_000_000_000L), "it expired at");
+        assertRefused(issuer.token("nbf", 10_000_000_000_000_000L), "not valid before");
+        assertRefused(issuer.token("aud", List.of("staging mq")), "its audience");
+        assertRefused(issuer.token("iss", "public"), "set jwks_uri");
         assertRefused(issuer.token("nbf", nowSeconds + 61), "not valid before");
         assertRefused(issuer.token("sub", "a\nb"), "control characters");
         assertRefused(issuer.token("padding", "x".repeat(Token.MAX_BYTES)), "not a JWT of at most");
@@ -115,6 +120,7 @@ class TokenVerificationTest {
         String[] valid = issuer.token().split("\\.", -1);
         assertRefused(valid[0] + "." + issuer.claims("sub", "eve").toBase64URL() + "." + valid[2], "does not match");
         assertRefused(new PlainObject(issuer.claims()).serialize(), "not a signed JWT");
+        assertRefused(issuer.token() + "!!", "not a signed JWT");
         assertRefused("no.token.here", "not a signed JWT");
         MACSigner publicKeyAsSecret = new MACSigner(KEY.toPublicKey().getEncoded());
         assertRefused(sign(JWSAlgorithm.HS256, "first", publicKeyAsSecret, issuer.claims()), "does not match");
@@ -145,6 +151,69 @@ class TokenVerificationTest {
     }
 
     @Test
+    void acceptsUnusualClaimsThatAreNotAmbiguous() throws Exception {
+        assertThat(granted(issuer.token("iat", "today", "jti", 7, "sub", 42, "aud", "other mq", "exp", 1e30))
+                        .name())
+                .isEqualTo("42");
+        granted(withSecondSubject("ada"));
+        assertRefused(withSecondSubject("eve"), "its claim 'sub' has two different values");
+    }
+
+    private String withSecondSubject(String name) throws Exception {
+        Payload claims = new Payload(issuer.claims().toString().replace("}", ",\"sub\":\"" + name + "\"}"));
+        return sign(JWSAlgorithm.RS256, KEY.getKeyID(), new RSASSASigner(KEY), claims);
+    }
+
+    @Test
+    void unusableKeysNeitherHideOthersNorKeepAWithdrawnOneValid() throws Exception {
+        String unusable = """
+            {"keys": [null, 7, {}, {"kty": "RSA", "kty": "RSA"}, {"kty": "EC", "crv": "BP-256", "x": "AA", "y": "AA"},
+             {"kty": "RSA", "n": "AQ", "e": "AQAB", "key_ops": ["ssa"]},
+             {"kty": "RSA", "n": "AQ", "e": "AQAB", "kid": "first"}""";
+        String token = issuer.token();
+        issuer.keys = unusable + "," + KEY.toPublicJWK() + "]}";
+        granted(token);
+
+        issuer.keys = unusable + "]}";
+        advance(300);
+        await().until(() -> backend.verify(token).join().user() == null);
+    }
+
+    @Test
+    void followsAFewRedirectsWithinTheOrigin() throws Exception {
+        configure("jwks_uri = " + issuer.redirect("absolute", issuer.redirect("relative", "keys")));
+        granted(issuer.token());
+        configure("jwks_uri = " + issuer.redirect("loop", "loop"));
+        assertRefused(issuer.token(), "/realm/loop: it redirects more than 5 times");
+
+        try (TestIssuer other = new TestIssuer(Files.createDirectory(directory.resolve("other")))) {
+            for (String url : List.of(
+                    issuer.redirect("port", other.url()),
+                    issuer.redirect("host", issuer.url().replace("localhost", "127.0.0.1")),
+                    issuer.redirect("scheme", issuer.url().replace("https", "http")))) {
+                configure("jwks_uri = " + url);
+                assertRefused(issuer.token(), url + ": it redirects to another origin");
+            }
+        }
+    }
+
+    @Test
+    void aScopeMapOrAClaimNamedLikeAPathCountsOnlyIfConfigured() throws Exception {
+        Object[] claims = {
+            "scope",
+            Map.of("mq", "read:*/a"),
+            "realm.roles",
+            "mq.read:*/b",
+            "authorization.permissions.scopes",
+            "mq.read:*/c"
+        };
+        configure("additional_scopes_key = realm.roles");
+        assertThat(scopes(claims)).isEmpty();
+        configure("additional_scopes_key = scope realm\\.roles");
+        assertThat(scopes(claims)).containsExactly("read:*/a", "read:*/b");
+    }
+
+    @Test
     void whileTheIssuerHangsCachedKeysWorkAndUnknownOnesShareOneRequest() throws Exception {
         granted(issuer.token());
         issuer.gate = new CompletableFuture<>();
@@ -166,7 +235,7 @@ class TokenVerificationTest {
         for (String response : List.of("<html>", " ".repeat(2 << 20))) {
             issuer.keys = response;
             advance(1);
-            assertRefused(token, response.isBlank() ? "larger than" : "not a JWKS");
+            assertRefused(token, response.isBlank() ? "larger than" : "/realm/keys: the response is not a JWKS");
         }
         issuer.publish(KEY);
         advance(1);

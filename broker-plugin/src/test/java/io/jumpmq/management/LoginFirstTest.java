@@ -175,9 +175,9 @@ class LoginFirstTest {
 
     @Test
     void aHeadHasALimit() throws IOException {
-        assertThat(status(head("GET /api/" + "x".repeat(20_000), GUEST) + "\r\n"))
+        assertThat(status(head("GET /api/" + "x".repeat(25_000), GUEST) + "\r\n"))
                 .isIn(400, -1);
-        assertThat(status(head("GET /api/overview", GUEST + "X: " + "y".repeat(20_000) + "\r\n") + "\r\n"))
+        assertThat(status(head("GET /api/overview", GUEST + "X: " + "y".repeat(25_000) + "\r\n") + "\r\n"))
                 .isIn(400, -1);
         assertThat(status(head("GET /api/overview", GUEST + "X: y\r\n".repeat(300)) + "\r\n"))
                 .isIn(400, -1);

@@ -38,7 +38,9 @@ public final class HttpThreads implements AutoCloseable {
     static final int LARGEST_BODY =
             (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 32);
 
-    private static final int MAX_HEADER_BYTES = 16 << 10;
+    /** The longest OAuth 2 token takes 20,000 bytes as a Basic password. */
+    private static final int MAX_HEADER_BYTES = 24 << 10;
+
     private static final int BUFFER_BYTES = 16 << 10;
     private static final int POOLED_BUFFERS = 64;
     private static final int BUFFERS_PER_THREAD = 4;
