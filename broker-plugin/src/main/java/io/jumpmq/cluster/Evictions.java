@@ -80,12 +80,12 @@ final class Evictions {
         Catalog catalog = log.catalog();
         propose(
                 member,
-                "the exclusive queues of {} of its connections",
+                "deleting the exclusive queues of {} of its connections",
                 catalog.ownersOn(member.id()).stream().map(Command.EvictConnection::new));
         if (catalog.cluster().version() >= ClusterRecord.QUEUE_EVICTION) {
             propose(
                     member,
-                    "{} of its transient queues that are auto-delete or expiring",
+                    "deleting {} of its transient queues that are auto-delete or expiring",
                     catalog.replicas().temporaryOn(member.id()).stream()
                             .map(queue ->
                                     new Command.EvictQueue(queue.vhost(), queue.name(), queue.id(), member.id())));
@@ -98,7 +98,7 @@ final class Evictions {
             return;
         }
         LOG.warn(
-                "Node '{}' has been unreachable for {} ms (cluster.exclusive_queue_timeout): deleting " + what,
+                "Node '{}' has been unreachable for {} ms (cluster.exclusive_queue_timeout): " + what,
                 member.name(),
                 unreachableMillis.get(member.id()),
                 batch.size());

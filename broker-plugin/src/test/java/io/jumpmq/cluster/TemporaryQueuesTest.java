@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transient queues that are auto-delete or expiring, when their node fails in a simulated cluster. */
 class TemporaryQueuesTest {
@@ -108,14 +110,24 @@ class TemporaryQueuesTest {
         assertThat(queues()).containsExactly("durable", "elsewhere", "plain");
     }
 
-    @Test
-    void aDeclarationAndTheBindingBehindItWaitForTheEviction() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClientRebuildsItsTopologyOnceTheQueueIsEvictedOrItsNodeRestarts(boolean restarts) throws IOException {
+        List<Method> topology = List.of(
+                new Method.ExchangeDeclare("casts", "fanout", false, false, true, false, false, FieldTable.EMPTY),
+                DECLARE,
+                new Method.QueueBind("control", "casts", "", false, FieldTable.EMPTY));
+        topology.forEach(atHome::send);
+        cluster.run(1_000);
         home.crash();
+        topology.forEach(elsewhere::send);
+        elsewhere.client.publish(CHANNEL, "casts", "", SimulatedClient.PERSISTENT, "new");
         elsewhere.send(DECLARE);
-        elsewhere.send(new Method.QueueBind("control", "amq.fanout", "", false, FieldTable.EMPTY));
-        elsewhere.client.publish(CHANNEL, "amq.fanout", "", SimulatedClient.PERSISTENT, "new");
-        elsewhere.send(DECLARE);
-        assertThat(elsewhere.answersWithin(22_000))
+        assertThat(elsewhere.answersWithin(3_000)).containsExactly(new Method.ExchangeDeclareOk());
+        if (restarts) {
+            cluster.start(home);
+        }
+        assertThat(elsewhere.answersWithin(restarts ? 8_000 : 19_000))
                 .containsExactly(
                         new Method.QueueDeclareOk("control", 0, 0),
                         new Method.QueueBindOk(),

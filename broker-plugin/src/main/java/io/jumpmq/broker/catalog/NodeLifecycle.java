@@ -52,7 +52,7 @@ final class NodeLifecycle {
 
     List<Change> evict(QueueRecord queue, NodeId absent) {
         return queue.isTemporary() && queue.home().node().equals(absent)
-                ? Removal.keepingDurableExchanges().queue(queue).changes()
+                ? Removal.keepingAwaitedExchanges().queue(queue).changes()
                 : List.of();
     }
 
@@ -85,7 +85,9 @@ final class NodeLifecycle {
                 ? endBefore(now, new Removal(), exchange -> exchange.home().endedBefore(now))
                 : endBefore(
                         now,
-                        Removal.keepingDurableExchanges(),
+                        catalog.cluster().version() >= ClusterRecord.QUEUE_EVICTION
+                                ? Removal.keepingAwaitedExchanges()
+                                : Removal.keepingDurableExchanges(),
                         exchange -> isOnlyNode && !exchange.home().equals(now));
         changes.add(new Change.NodeStarted(now));
         if (catalog.cluster().replicates()) {

@@ -38,6 +38,18 @@ final class Removal {
         return new Removal(exchange -> exchange.autoDelete() && !exchange.durable());
     }
 
+    /**
+     * For what a node's failure deletes. The exchanges of temporary queues stay too: a client may have declared one
+     * again, and be waiting for this deletion to declare and bind its queue.
+     */
+    static Removal keepingAwaitedExchanges() {
+        return new Removal(keepingDurableExchanges()
+                .goesWhenUnused
+                .and(exchange -> exchange.bindings.stream()
+                        .noneMatch(
+                                binding -> binding.destination() instanceof QueueRecord queue && queue.isTemporary())));
+    }
+
     Removal queue(QueueRecord queue) {
         delete(queue);
         return deleteUnused();
@@ -96,7 +108,7 @@ final class Removal {
                 binding.key(),
                 binding.table()));
         int gone = removedFrom.merge(source, 1, Integer::sum);
-        if (goesWhenUnused.test(source) && gone == source.bindings.size()) {
+        if (gone == source.bindings.size() && goesWhenUnused.test(source)) {
             unused.add(source);
         }
     }

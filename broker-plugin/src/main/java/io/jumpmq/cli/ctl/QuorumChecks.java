@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import java.util.ArrayList;
 import java.util.List;
 
 /** The verbs that read the state of quorum queues; rabbitmq-queues and rabbitmq-diagnostics share them. */
@@ -19,7 +20,11 @@ final class QuorumChecks {
                 command.client().get(ManagementClient.path("queues", "quorum", command.vhost, queue, "status"));
         command.banner("Status of quorum queue " + queue + " on node "
                 + Overview.of(command).node() + " ...");
-        command.print(Rows.of(STATUS, replicas));
+        List<String> columns = new ArrayList<>(STATUS);
+        if (replicas.path(0).hasNonNull("Zone")) {
+            columns.add("Zone");
+        }
+        command.print(Rows.of(columns, replicas));
         JsonNode document = command.client().get(ManagementClient.path("queues", command.vhost, queue));
         JsonNode replication = document.path("replication");
         command.banner(command.line(
@@ -30,6 +35,12 @@ final class QuorumChecks {
                 replication.path("available").asInt(),
                 replication.path("requested").asInt(),
                 replication.path("minimum").asInt()));
+        if (replication.hasNonNull("majority_zone")) {
+            command.banner(command.line(
+                    "MAJORITY IN ONE ZONE: the queue is down if zone %s fails. Add a replica in another zone with"
+                            + " add_member, then remove one with delete_member.",
+                    Rows.cell(replication.path("majority_zone"))));
+        }
     }
 
     static void critical(VerbCommand command) {

@@ -64,6 +64,7 @@ final class ReplicaResources {
             row.put("Lag Bytes", replica.path("lag_bytes"));
             row.put("Lag ms", replica.path("lag_milliseconds"));
             row.put("Catch-up Bytes", replica.path("catch_up_bytes"));
+            row.put("Zone", replica.path("zone"));
             rows.add(row);
         }
         return Answer.of(rows);
