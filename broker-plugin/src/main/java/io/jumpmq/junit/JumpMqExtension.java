@@ -3,6 +3,7 @@ package io.jumpmq.junit;
 import io.jumpmq.app.JumpMq;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -31,6 +32,9 @@ public final class JumpMqExtension implements BeforeAllCallback, ParameterResolv
 
     private final Consumer<JumpMq.Builder> configuration;
 
+    /** The broker that was started last, until it is closed. */
+    private @Nullable Running current;
+
     /** A broker with default settings, which keeps everything in memory. */
     public JumpMqExtension() {
         this(builder -> {});
@@ -39,6 +43,14 @@ public final class JumpMqExtension implements BeforeAllCallback, ParameterResolv
     /** For a static {@code @RegisterExtension} field: {@code configuration} adjusts the broker before it starts. */
     public JumpMqExtension(Consumer<JumpMq.Builder> configuration) {
         this.configuration = Objects.requireNonNull(configuration, "configuration");
+    }
+
+    /**
+     * The broker of the running test class, for code that cannot take a parameter, such as Spring's {@code
+     * DynamicPropertySource}. A call before the class has begun starts its broker early.
+     */
+    public synchronized JumpMq broker() {
+        return (current == null ? start() : current).broker;
     }
 
     @Override
@@ -63,20 +75,42 @@ public final class JumpMqExtension implements BeforeAllCallback, ParameterResolv
             testClass = testClass.getParent().orElseThrow();
         }
         Running running =
-                testClass.getStore(NAMESPACE).getOrComputeIfAbsent(Running.class, key -> start(), Running.class);
-        return Objects.requireNonNull(running).broker();
+                testClass.getStore(NAMESPACE).getOrComputeIfAbsent(Running.class, key -> assign(), Running.class);
+        return Objects.requireNonNull(running).broker;
+    }
+
+    /** Classes that inherit one extension may run in parallel, and each still gets its own broker. */
+    private synchronized Running assign() {
+        Running running = current == null || current.isAssigned ? start() : current;
+        running.isAssigned = true;
+        return running;
     }
 
     private Running start() {
         JumpMq.Builder builder = JumpMq.builder().host("127.0.0.1").port(0);
         configuration.accept(builder);
-        return new Running(builder.start());
+        current = new Running(builder.start());
+        return current;
+    }
+
+    private synchronized void forget(Running closed) {
+        if (closed.equals(current)) {
+            current = null;
+        }
     }
 
     /** JUnit closes this with the class's store: through CloseableResource before 5.13, and AutoCloseable since. */
-    private record Running(JumpMq broker) implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+    private final class Running implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+        private final JumpMq broker;
+        private boolean isAssigned;
+
+        Running(JumpMq broker) {
+            this.broker = broker;
+        }
+
         @Override
         public void close() {
+            forget(this);
             broker.close();
         }
     }

@@ -84,6 +84,20 @@ class JumpMqExtensionTest {
     }
 
     @Nested
+    class StartedEarly {
+        @RegisterExtension
+        static final JumpMqExtension BROKER = new JumpMqExtension();
+
+        private static final JumpMq EARLY = BROKER.broker();
+
+        @Test
+        void theClassGetsTheBrokerThatItsStaticCodeSaw(JumpMq broker) throws Exception {
+            assertThat(broker).isSameAs(EARLY).isSameAs(BROKER.broker());
+            assertFresh(connect(broker, "guest"));
+        }
+    }
+
+    @Nested
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
     class Configured {
         @RegisterExtension
@@ -97,7 +111,7 @@ class JumpMqExtensionTest {
 
         @Test
         void aFreshBrokerHasTheConfiguredUser(JumpMq broker) throws Exception {
-            assertThat(broker).isSameAs(fromTheConstructor);
+            assertThat(broker).isSameAs(fromTheConstructor).isSameAs(BROKER.broker());
             assertFresh(connect(broker, "app"));
         }
     }
