@@ -20,6 +20,7 @@
   <modules>
     <module>exchange-core</module>
     <module>broker-plugin</module>
+    <module>broker-plugin/embedded</module>
     <module>stats-tests</module>
   </modules>
 
@@ -28,17 +29,14 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-20T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.proc>none</maven.compiler.proc>
     <!-- -Werror stops at the first class with a warning; -Dwarnings=-g shows them all. -->
     <warnings>-Werror</warnings>
-    <error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.*generated-.*</error-prone>
-    <main.checks>${error-prone} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.jumpmq</main.checks>
-    <test.lint>${error-prone} -Xep:NullAway:OFF</test.lint>
-    <test.checks>-proc:none</test.checks>
 
     <!-- JUnit tag expressions. The profiles at the end of this file choose other tests. -->
     <included.tests />
-    <excluded.tests>slow | long</excluded.tests>
-    <three-nodes.skip>true</three-nodes.skip>
+    <excluded.tests>slow | sweep | long</excluded.tests>
+    <slow.skip>true</slow.skip>
     <!-- These two only end a hang. The second also ends a loop that ignores interrupts. -->
     <test.timeout>15m</test.timeout>
     <fork.timeout.seconds>3600</fork.timeout.seconds>
@@ -90,6 +88,7 @@
     <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
     <failsafe-plugin.version>3.5.4</failsafe-plugin.version>
     <install-plugin.version>3.1.4</install-plugin.version>
+    <invoker-plugin.version>3.9.1</invoker-plugin.version>
     <japicmp-plugin.version>0.27.0</japicmp-plugin.version>
     <jar-plugin.version>3.4.2</jar-plugin.version>
     <javadoc-plugin.version>3.11.2</javadoc-plugin.version>
@@ -100,6 +99,8 @@
     <resources-plugin.version>3.3.1</resources-plugin.version>
     <perf-test.version>2.22.1</perf-test.version>
     <spring-amqp.version>4.1.2</spring-amqp.version>
+    <spring-boot-3.version>3.5.16</spring-boot-3.version>
+    <spring-boot-4.version>4.1.3</spring-boot-4.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
     <source-plugin.version>3.3.1</source-plugin.version>
     <spotless-plugin.version>3.11.0</spotless-plugin.version>
@@ -418,45 +419,12 @@
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
             <compilerArgs>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
               <!-- Otherwise each "+" of strings generates classes when it first runs, such as in a failover. -->
               <arg>-XDstringConcat=inline</arg>
               <arg>-Xlint:all,-processing,-missing-explicit-ctor,-requires-automatic,-classfile</arg>
               <arg>${warnings}</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${error-prone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
-          <executions>
-            <execution>
-              <id>default-compile</id>
-              <configuration>
-                <compilerArgs combine.children="append">
-                  <arg>${main.checks}</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerArgs combine.children="append">
-                  <arg>${test.checks}</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
@@ -538,48 +506,95 @@
             <removeUnusedImports/>
             <includes>
               <include>src/*/java/**/*.java</include>
+              <include>src/it/**/*.java</include>
             </includes>
             <formatAnnotations/>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <phase>validate</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- mvn -Pquick: for daily work. No static checks and no jar; of the broker's tests, those that its pom lists. -->
+      <!-- mvn -Pquick: for daily work. No jar; of the broker's tests, those that its pom lists. -->
       <id>quick</id>
       <properties>
-        <main.checks>-proc:none</main.checks>
-        <spotless.check.skip>true</spotless.check.skip>
         <japicmp.skip>true</japicmp.skip>
         <skipITs>true</skipITs>
         <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
       </properties>
       <build>
         <defaultGoal>test</defaultGoal>
-        <!--
-          In the usual directory, a later "mvn verify" would find these classes up to date and skip Error Prone.
-          The path ends in "target" because ArchUnit recognises test classes by "target/test-classes".
-        -->
-        <directory>${project.basedir}/target/quick/target</directory>
+      </build>
+    </profile>
+    <!--
+      The next two profiles compile with other checks than "mvn verify". Each has its own directory, because Maven does
+      not compile a class again when only the compiler's options have changed.
+    -->
+    <profile>
+      <!-- What ./jumpmq builds with. A warning of a newer JDK must not keep the server from starting. -->
+      <id>launcher</id>
+      <properties>
+        <warnings>-nowarn</warnings>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+      <build>
+        <directory>${project.basedir}/target/launcher</directory>
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Plint-tests: Error Prone on the tests too, which takes over a minute. CI builds with it. -->
-      <id>lint-tests</id>
+      <!-- mvn -Plint: Spotless and Error Prone on all code, and NullAway on the main code. -->
+      <id>lint</id>
       <properties>
-        <test.checks>${test.lint}</test.checks>
+        <error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.*generated-.*</error-prone>
       </properties>
+      <build>
+        <defaultGoal>spotless:check test-compile</defaultGoal>
+        <directory>${project.basedir}/target/lint</directory>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${error-prone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>${error-prone} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.jumpmq</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>${error-prone} -Xep:NullAway:OFF</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- A class that -Dtest names runs with its slow tests. -->
@@ -606,20 +621,28 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Pslow: the tests tagged "slow", and conformance on three nodes. CI runs it after "mvn verify". -->
+      <!-- mvn verify -Pslow: the tests tagged "slow", conformance on three nodes, and the Spring Boot application. -->
       <id>slow</id>
       <properties>
         <included.tests>slow</included.tests>
-        <excluded.tests>long</excluded.tests>
-        <three-nodes.skip>false</three-nodes.skip>
+        <excluded.tests>sweep | long</excluded.tests>
+        <slow.skip>false</slow.skip>
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Plong: the nightly run. Every test, including those tagged "slow" and "long". -->
+      <!-- mvn verify -Psweeps: the tests tagged "sweep", which repeat faults with many seeds or for many rounds. -->
+      <id>sweeps</id>
+      <properties>
+        <included.tests>sweep</included.tests>
+        <excluded.tests>long</excluded.tests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Plong: the nightly run. Every test, including those tagged "slow", "sweep" and "long". -->
       <id>long</id>
       <properties>
         <excluded.tests />
-        <three-nodes.skip>false</three-nodes.skip>
+        <slow.skip>false</slow.skip>
         <short.tests.tier>4</short.tests.tier>
         <test.timeout>12h</test.timeout>
         <fork.timeout.seconds>0</fork.timeout.seconds>

@@ -16,7 +16,7 @@
     <dist.directory>${project.build.directory}/dist</dist.directory>
     <jumpmq.jar>${project.build.directory}/jumpmq.jar</jumpmq.jar>
     <!-- Most tests wait for sockets and processes, and run much code a few times: the second compiler would take half of the CPU. -->
-    <forkCount>2</forkCount>
+    <forkCount>3</forkCount>
     <test.compiler>-XX:TieredStopAtLevel=${short.tests.tier}</test.compiler>
   </properties>
 
@@ -321,6 +321,20 @@
         </configuration>
         <executions>
           <execution>
+            <id>api-d75d6c42</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>cmp</goal>
+            </goals>
+            <configuration>
+              <oldVersion>
+                <file>
+                  <path>${project.basedir}/src/test/resources/releases/d75d6c42-api.jar</path>
+                </file>
+              </oldVersion>
+            </configuration>
+          </execution>
+          <execution>
             <id>api-0e52d9b</id>
             <phase>verify</phase>
             <goals>
@@ -609,6 +623,10 @@
           <name>skipTests</name>
         </property>
       </activation>
+      <properties>
+        <!-- Such a build does not compile the tests either. -->
+        <maven.test.skip>${skipTests}</maven.test.skip>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -713,7 +731,7 @@
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
-                  <skipITs>${three-nodes.skip}</skipITs>
+                  <skipITs>${slow.skip}</skipITs>
                   <groups combine.self="override" />
                   <reportNameSuffix>three-nodes</reportNameSuffix>
                   <includes>
