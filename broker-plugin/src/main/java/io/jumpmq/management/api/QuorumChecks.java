@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -34,7 +35,7 @@ final class QuorumChecks {
         }
     }
 
-    /** Whether the catalog and all quorum queues keep working when this node stops. */
+    /** Whether the catalog and all quorum queues keep working when this node and the drained ones stop. */
     private Answer critical(Call call) {
         List<MemberState> members = node.cluster().members();
         if (members.size() == 1) {
@@ -42,17 +43,19 @@ final class QuorumChecks {
         }
         NodeId self = node.cluster().self();
         ReplicaHealth health = new ReplicaHealth(node);
+        NodeAvailability agreed = node.broker().catalog().cluster().availability();
+        Predicate<NodeId> stays = id -> !id.equals(self) && health.isOnline(id) && agreed.isEligible(id);
         // Until all nodes can replicate, no queue can gain a replica, and waiting for one would stall the upgrade.
         List<QueueRecord> queues =
                 QueueSelection.quorumQueues(node.broker().catalog().vhosts(), queue -> {
                     ReplicaSet set = queue.replicas();
-                    return set != null && set.isCritical(self, health::isOnline);
+                    return set != null && set.isCritical(self, stays);
                 });
         List<MemberState> voters = members.stream()
                 .filter(member -> member.role() != MemberState.Role.LEARNER)
                 .toList();
         long left = voters.stream()
-                .filter(member -> member.isReachable() && !member.member().id().equals(self))
+                .filter(member -> stays.test(member.member().id()))
                 .count();
         if (left <= voters.size() / 2) {
             return failed(
