@@ -4,6 +4,7 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.loop.Loop;
@@ -162,6 +163,7 @@ final class ClusterMembership implements Membership {
         begun.complete(null);
         RunningBroker.onLoop(catalogLoop, () -> {
             node.share(broker);
+            node.attach(queues);
             node.watch(RouterHost.withLeased(connections, () -> routers));
             node.controller().growQueues(settings.replication().reconciles());
             node.controller().tag(settings.replication().tags());
@@ -254,22 +256,14 @@ final class ClusterMembership implements Membership {
         links.isCopy().thenRun(() -> listener.accept(ExcludedException.copy()));
     }
 
-    /** Tells whether this node is with the majority, now and whenever that changes. An election does not change it. */
     @Override
-    public void watchQuorum(Consumer<Boolean> watcher) {
-        boolean now = !node.isInMinority();
-        watcher.accept(now);
-        catalogLoop.submit((Consumer<Boolean> told) -> watch(told, now), watcher);
+    public boolean isInMinority() {
+        return node.isInMinority();
     }
 
-    private void watch(Consumer<Boolean> watcher, boolean before) {
-        boolean now = !node.isInMinority();
-        if (now != before) {
-            watcher.accept(now);
-        }
-        if (!closed) {
-            catalogLoop.schedule(() -> watch(watcher, now), PAUSE_MILLIS);
-        }
+    @Override
+    public Fitness fitness() {
+        return node.fitness();
     }
 
     private void found(DiskRaftStore raft) {

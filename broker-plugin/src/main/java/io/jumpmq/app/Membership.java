@@ -4,6 +4,7 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import java.io.IOException;
@@ -33,8 +34,13 @@ interface Membership extends AutoCloseable {
     /** Calls the listener once, when the cluster goes on without this node. */
     default void whenExcluded(Consumer<Throwable> listener) {}
 
-    /** Reports whether this node is with the majority, now and whenever that changes. */
-    default void watchQuorum(Consumer<Boolean> watcher) {}
+    /** Whether this node has had no leader for longer than an election takes. Any thread. */
+    default boolean isInMinority() {
+        return false;
+    }
+
+    /** Any thread. */
+    Fitness fitness();
 
     /** Has other nodes take over what this one leads. */
     default void handOver() {}

@@ -4,6 +4,7 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.message.MessageFormat;
@@ -115,9 +116,14 @@ final class RouterMembership implements Membership {
         broker.attach(router);
         queues.serve(broker, name); // For the direct replies to this router's clients.
         join(report);
-        CompletableFuture<?> following = router.follow(connections, broker.clusterLoad());
+        CompletableFuture<?> following = router.follow(connections, broker.clusterLoad(), queues);
         report.at(() -> "loading the catalog (" + router.lastFailure() + ")");
         await(following);
+    }
+
+    @Override
+    public Fitness fitness() {
+        return router.fitness();
     }
 
     private void join(StartReport report) throws IOException {

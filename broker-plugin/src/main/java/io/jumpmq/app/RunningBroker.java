@@ -73,6 +73,7 @@ final class RunningBroker implements AutoCloseable {
     private final AmqpServer server;
     private final List<Listener> listeners = new ArrayList<>();
     private final AlarmLog alarms;
+    private final Watchdog watchdog;
     private final @Nullable Path pluginsDirectory;
     private volatile FieldTable serverProperties = FieldTable.EMPTY;
 
@@ -90,6 +91,8 @@ final class RunningBroker implements AutoCloseable {
         this.plugins = plugins;
         this.node = node;
         this.alarms = new AlarmLog(node);
+        this.watchdog =
+                new Watchdog(node, store, cluster, settings.cluster != null && settings.cluster.pausesInMinority());
         node.broker().listen(new ReplicationLog(node));
         node.broker().queues().reportTo(QueueEventLog::log);
         this.pluginsDirectory = settings.pluginsDirectory;
@@ -424,9 +427,7 @@ final class RunningBroker implements AutoCloseable {
         } else {
             startup.applyAfter(cluster.caughtUp());
         }
-        if (cluster != null && settings.cluster != null && settings.cluster.pausesInMinority()) {
-            cluster.watchQuorum(this::serveOrPause);
-        }
+        watchdog.start();
         report.at("starting the listeners");
         for (Listener listener : wanted) {
             listeners.add(listener.at(server.listen(listener.address(), listener.tls(), settings.proxyProtocol)));
@@ -434,20 +435,12 @@ final class RunningBroker implements AutoCloseable {
         node.broker().queues().resumeExpiry();
     }
 
-    private void serveOrPause(boolean hasQuorum) {
-        if (!hasQuorum) {
-            LOG.warn(
-                    "This node has lost quorum and refuses clients until it reaches a majority again (cluster.minority = pause)");
-        }
-        node.availability().pauseInMinority(!hasQuorum);
-    }
-
     private final class Serving implements Availability.Listener {
         @Override
         public void pause(String reason) {
-            LOG.info("Closing and refusing client connections: {}", reason);
             node.broker().queues().interruptClients(true);
             server.pause(reason + "; connect to another node");
+            LOG.info("Closing and refusing client connections: {}", reason); // Last: the log may be on a stalled disk.
         }
 
         @Override
@@ -530,6 +523,7 @@ final class RunningBroker implements AutoCloseable {
     /** Says goodbye to all clients and stops. */
     @Override
     public void close() {
+        watchdog.close();
         node.broker().queues().suspendExpiry();
         node.broker().queues().interruptClients(true);
         stop("the client connections", server::close);

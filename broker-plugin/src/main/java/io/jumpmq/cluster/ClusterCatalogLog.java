@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ElasticUpgrade;
 import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.catalog.UnlimitedDeliveries;
+import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
@@ -97,6 +98,12 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     Catalog catalog() {
         return Objects.requireNonNull(machine, "attached").catalog();
+    }
+
+    /** A node's name, for messages. */
+    String nameOf(NodeId node) {
+        Member member = catalog().cluster().member(node);
+        return member == null ? node.toString() : member.name();
     }
 
     /** Begins to follow the log, from where the catalog has come to. */
@@ -338,7 +345,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         if (engine == null) {
             return "this node is still starting";
         }
-        return Voting.isMajority(engine.voters(), peers::isReachable) ? NO_LEADER : NO_MAJORITY;
+        return Voting.isMajority(engine.voters(), peers::isConnected) ? NO_LEADER : NO_MAJORITY;
     }
 
     @Nullable NodeId leader() {
@@ -384,7 +391,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         } else if (leader.equals(self.node())) {
             return accepted::addAll;
         }
-        return peers.isReachable(leader) ? due -> inGroups(due, group -> peers.send(leader, group)) : null;
+        return peers.isConnected(leader) ? due -> inGroups(due, group -> peers.send(leader, group)) : null;
     }
 
     private static void inGroups(List<byte[]> all, Consumer<List<byte[]>> each) {

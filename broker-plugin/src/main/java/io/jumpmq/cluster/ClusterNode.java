@@ -9,15 +9,18 @@ import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.cluster.control.Controller;
+import io.jumpmq.cluster.control.FailureDetector;
 import io.jumpmq.cluster.control.Heartbeat;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.Rpc;
+import io.jumpmq.cluster.queue.ClusterQueues;
 import io.jumpmq.value.AmqpException;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.persistence.RaftStore;
@@ -65,6 +68,8 @@ public final class ClusterNode {
     private final Rpc rpc;
     private final Peers peers;
     private final ClusterCatalogLog log;
+    private final FailureDetector detector;
+    private final Liveness liveness;
     private final PeerStatus status;
     private final AppliedWaits waits;
     private final Voting voting;
@@ -92,13 +97,16 @@ public final class ClusterNode {
         this.peers = new Peers(self, wiring.links, loop, new Incoming());
         this.log =
                 new ClusterCatalogLog(loop, wiring.incarnation, wiring.recorder, peers, timeouts.propagationMillis());
-        this.status = new PeerStatus(wiring.incarnation, log, peers, restore);
+        this.detector = new FailureDetector(wiring.incarnation);
+        this.liveness = new Liveness(self, log, peers, detector);
+        this.status = new PeerStatus(wiring.incarnation, log, peers, liveness, restore);
         this.waits = new AppliedWaits(loop, status);
-        this.voting = new Voting(self, log, peers, status);
+        this.voting = new Voting(self, log, liveness, status);
         this.introductions = new Introductions(rpc, log, voting);
         this.addresses = new AddressBook(wiring.self, rpc, () -> log.catalog().cluster());
-        this.evictions = new Evictions(loop, log, peers::isReachable, timeouts.exclusiveQueueMillis());
-        this.controller = new Controller(wiring.incarnation, loop, new ControllerHost(log, peers));
+        this.evictions = new Evictions(loop, log, liveness::isReachable, timeouts.exclusiveQueueMillis());
+        this.controller =
+                new Controller(wiring.incarnation, loop, detector, new ControllerHost(log, peers, liveness, status));
         this.admin = new ClusterAdmin(wiring, log, status, waits, voting, rpc);
     }
 
@@ -134,6 +142,11 @@ public final class ClusterNode {
         status.share(sharing);
         introductions.recovered();
         addresses.serve();
+    }
+
+    /** Reports unresponsive nodes to these queues, and lists a node as reachable only while they have lanes to it. */
+    public void attach(ClusterQueues queues) {
+        liveness.attach(queues);
     }
 
     /** Keeps these connections and the owners of exclusive queues in step from now on: see {@link LocalOwners}. */
@@ -287,6 +300,11 @@ public final class ClusterNode {
         return status.view().isInMinority();
     }
 
+    /** Any thread. */
+    public Fitness fitness() {
+        return status.view().fitness();
+    }
+
     private final class Incoming implements Peers.Listener {
         @Override
         public void reachabilityChanged() {
@@ -296,14 +314,14 @@ public final class ClusterNode {
             controller.changed();
             Engine engine = log.engine();
             NodeId leader = log.leader();
-            if (engine != null && leader != null && !peers.isReachable(leader)) {
+            if (engine != null && leader != null && !peers.isConnected(leader)) {
                 engine.leaderDisconnected();
             }
         }
 
         @Override
         public void heartbeat(Incarnation node, Heartbeat heartbeat) {
-            controller.heard(node, heartbeat);
+            detector.heard(node, heartbeat);
         }
 
         @Override

@@ -3,10 +3,8 @@ package io.jumpmq.cluster;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.control.Controller;
-import io.jumpmq.cluster.control.Heartbeat;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Connects the {@link Controller} to this node's log and peers, and logs what it reports. On the catalog's loop. */
-record ControllerHost(ClusterCatalogLog log, Peers peers) implements Controller.Host {
+record ControllerHost(ClusterCatalogLog log, Peers peers, Liveness liveness, PeerStatus status)
+        implements Controller.Host {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
     @Override
@@ -35,18 +34,18 @@ record ControllerHost(ClusterCatalogLog log, Peers peers) implements Controller.
 
     @Override
     public boolean isConnected(NodeId node) {
-        return peers.isReachable(node);
+        return peers.isConnected(node);
     }
 
     @Override
-    public boolean followsLog() {
-        Engine engine = log.engine();
-        return engine != null && engine.isRunning() && !engine.lacksEntries();
+    public void judgePeers(long nowMillis) {
+        liveness.update(nowMillis);
+        status.updateView();
     }
 
     @Override
-    public void sendHeartbeat(NodeId to, Heartbeat heartbeat) {
-        peers.send(to, heartbeat);
+    public void sendHeartbeats(long spareDiskBytes) {
+        liveness.sendHeartbeats(spareDiskBytes);
     }
 
     @Override
@@ -72,14 +71,9 @@ record ControllerHost(ClusterCatalogLog log, Peers peers) implements Controller.
         LOG.info(
                 "Changed the leader or the in-sync replicas of {} queues. Nodes down: {}. Links down: {}",
                 queues,
-                report.down().stream().map(this::name).toList(),
+                report.down().stream().map(log::nameOf).toList(),
                 report.cuts().stream()
-                        .map(cut -> name(cut.one()) + " to " + name(cut.other()))
+                        .map(cut -> log.nameOf(cut.one()) + " to " + log.nameOf(cut.other()))
                         .toList());
-    }
-
-    private String name(NodeId node) {
-        Member member = catalog().cluster().member(node);
-        return member == null ? node.toString() : member.name();
     }
 }

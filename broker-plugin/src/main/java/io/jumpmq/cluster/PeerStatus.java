@@ -3,6 +3,7 @@ package io.jumpmq.cluster;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Load;
 import io.jumpmq.broker.catalog.Elections;
+import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.Incarnation;
@@ -16,13 +17,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Exchanges status reports with the other members, and derives the state of each member. On the catalog's loop. */
+/** Exchanges status reports with the other members, and publishes the list of members. On the catalog's loop. */
 final class PeerStatus implements AppliedWaits.Members {
     /** An unchanged status is repeated after this many ticks. */
     private static final int REPEAT_TICKS = 4;
 
     /** The cluster as this node sees it. It is in a minority when it has had no leader for longer than an election. */
-    record View(List<MemberState> members, boolean hasQuorum, boolean isInMinority) {}
+    record View(List<MemberState> members, boolean hasQuorum, boolean isInMinority, Fitness fitness) {}
 
     private record Report(Incarnation incarnation, Peers.Status status) {}
 
@@ -32,20 +33,22 @@ final class PeerStatus implements AppliedWaits.Members {
     private final Incarnation self;
     private final ClusterCatalogLog log;
     private final Peers peers;
+    private final Liveness liveness;
     private final RestoreGuard restore;
     private final Map<NodeId, Report> reports = new HashMap<>();
     private final Set<Watcher> watchers = new LinkedHashSet<>();
-    private volatile View view = new View(List.of(), false, false);
+    private volatile View view = new View(List.of(), false, false, Fitness.FIT);
     private volatile long appliedIndex;
     private @Nullable Broker broker;
     private Peers.@Nullable Status sent;
     private int quietTicks;
 
-    PeerStatus(Incarnation self, ClusterCatalogLog log, Peers peers, RestoreGuard restore) {
+    PeerStatus(Incarnation self, ClusterCatalogLog log, Peers peers, Liveness liveness, RestoreGuard restore) {
         this.restore = restore;
         this.self = self;
         this.log = log;
         this.peers = peers;
+        this.liveness = liveness;
     }
 
     /** From now on, reports this broker's load and gives it the load of the other nodes. */
@@ -72,7 +75,7 @@ final class PeerStatus implements AppliedWaits.Members {
     @Override
     public List<Member> reachable() {
         return log.catalog().cluster().members().stream()
-                .filter(member -> peers.isReachable(member.id()))
+                .filter(member -> peers.isConnected(member.id()))
                 .toList();
     }
 
@@ -93,16 +96,11 @@ final class PeerStatus implements AppliedWaits.Members {
             return log.alarm();
         } else if (!awaited.isEmpty()) {
             return "it was restored from a backup, and does not vote before it has heard from "
-                    + awaited.stream().map(this::name).sorted().collect(Collectors.joining(", "))
+                    + awaited.stream().map(log::nameOf).sorted().collect(Collectors.joining(", "))
                     + ". If a node is lost for good, 'jumpmq cluster forget' continues without the changes and"
                     + " messages that only that node has";
         }
         return log.isDiskFull() ? "its disk is full: it refuses catalog additions until space is freed" : "";
-    }
-
-    private String name(NodeId node) {
-        Member member = log.catalog().cluster().member(node);
-        return member == null ? node.toString() : member.name();
     }
 
     /** Null if this node does not take part in Raft. */
@@ -217,7 +215,7 @@ final class PeerStatus implements AppliedWaits.Members {
         if (broker != null) {
             broker.clusterLoad()
                     .countOthers(reports.entrySet().stream()
-                            .filter(report -> peers.isReachable(report.getKey()))
+                            .filter(report -> liveness.isReachable(report.getKey()))
                             .collect(Collectors.toMap(
                                     Map.Entry::getKey,
                                     report -> report.getValue().status.load())));
@@ -234,7 +232,8 @@ final class PeerStatus implements AppliedWaits.Members {
                             .map(member -> describe(member, role(engine, member.id())))
                             .toList(),
                     log.whyNot() == null && engine.leader() != null,
-                    log.isWithoutLeader() || !log.alarm().isEmpty());
+                    log.isWithoutLeader() || !log.alarm().isEmpty(),
+                    liveness.fitness());
         }
     }
 
@@ -256,6 +255,6 @@ final class PeerStatus implements AppliedWaits.Members {
         Incarnation incarnation = id.equals(self.node()) ? self : report == null ? null : report.incarnation;
         String alarm = id.equals(self.node()) ? ownAlarm() : alarm(id);
         List<String> alarms = alarm.isEmpty() ? List.of() : List.of(alarm);
-        return new MemberState(member, role, peers.isReachable(id), incarnation, appliedIndex(id), alarms);
+        return new MemberState(member, role, liveness.isReachable(id), incarnation, appliedIndex(id), alarms);
     }
 }

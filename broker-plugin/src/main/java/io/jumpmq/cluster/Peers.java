@@ -143,7 +143,7 @@ final class Peers {
     }
 
     /** Whether a node is this one or has a lane to it. */
-    boolean isReachable(NodeId node) {
+    boolean isConnected(NodeId node) {
         return node.equals(self) || lane(node) != null;
     }
 

@@ -28,13 +28,13 @@ final class Voting {
 
     private final NodeId self;
     private final ClusterCatalogLog log;
-    private final Peers peers;
+    private final Liveness liveness;
     private final PeerStatus status;
 
-    Voting(NodeId self, ClusterCatalogLog log, Peers peers, PeerStatus status) {
+    Voting(NodeId self, ClusterCatalogLog log, Liveness liveness, PeerStatus status) {
         this.self = self;
         this.log = log;
-        this.peers = peers;
+        this.liveness = liveness;
         this.status = status;
     }
 
@@ -79,7 +79,7 @@ final class Voting {
     /** A node without any entry has not caught up, however short the log is. */
     private boolean hasCaughtUp(Engine engine, NodeId node) {
         long index = engine.matchIndex(node);
-        return peers.isReachable(node) && index > 0 && index > engine.commitIndex() - MAX_LAG;
+        return liveness.isReachable(node) && index > 0 && index > engine.commitIndex() - MAX_LAG;
     }
 
     /** The healthy voter with the longest log; empty if there is none or this node does not lead. */
@@ -87,7 +87,7 @@ final class Voting {
         return Optional.ofNullable(log.leading())
                 .flatMap(engine -> engine.voters().stream()
                         .filter(voter -> !voter.equals(self)
-                                && peers.isReachable(voter)
+                                && liveness.isReachable(voter)
                                 && status.alarm(voter).isEmpty())
                         .max(Comparator.comparingLong(engine::matchIndex)));
     }

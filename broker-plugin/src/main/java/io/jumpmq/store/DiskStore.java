@@ -12,6 +12,7 @@ import io.jumpmq.store.catalog.JournalRecorder;
 import io.jumpmq.store.catalog.LocalCatalogLog;
 import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.disk.DirectoryGuard;
+import io.jumpmq.store.disk.DiskStalls;
 import io.jumpmq.store.disk.MeasuredDisk;
 import io.jumpmq.store.disk.StoreFailure;
 import io.jumpmq.store.format.DamageHandler;
@@ -70,6 +71,7 @@ public final class DiskStore {
     private final JournalRecorder recorder;
     private final LocalCatalogLog catalogLog;
     private final RaftDirectory raft;
+    private final DiskStalls stalls = new DiskStalls();
 
     DiskStore(
             DirectoryGuard guard,
@@ -82,7 +84,7 @@ public final class DiskStore {
         this.onFailure = onFailure;
         StoreFailure failure = new StoreFailure(this::failed);
         DiskCounters counters = new DiskCounters();
-        StoreDisks disks = unmeasured.map((name, disk) -> new MeasuredDisk(disk, counters));
+        StoreDisks disks = unmeasured.map((name, disk) -> new MeasuredDisk(stalls.watch(disk), counters));
         long segmentBytes = environment.segmentBytes;
         LongSupplier nanoTime = environment.nanoTime;
         SegmentFiles files =
@@ -182,6 +184,10 @@ public final class DiskStore {
 
     public DiskMessageStore messages() {
         return messages;
+    }
+
+    public DiskStalls stalls() {
+        return stalls;
     }
 
     /** Orders and records catalog changes on a single node. */

@@ -250,6 +250,7 @@ final class ClusteredNode {
                         return queues.get(0);
                     }));
             queues.get(0).serve(node.broker(), name());
+            storage.cluster().attach(queues.get(0));
         }
 
         void begin(@Nullable Supplier<ClusteredNode> member) throws IOException {

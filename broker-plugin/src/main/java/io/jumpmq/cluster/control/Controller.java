@@ -13,7 +13,6 @@ import io.jumpmq.broker.node.NodeId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -52,10 +51,10 @@ public final class Controller {
         /** Whether there is a lane to a node; true for this one. */
         boolean isConnected(NodeId node);
 
-        /** False while this node cannot apply the log: it would not learn that it leads a queue, so it sends no heartbeats. */
-        boolean followsLog();
+        /** Brings the failure detector up to date. */
+        void judgePeers(long nowMillis);
 
-        void sendHeartbeat(NodeId to, Heartbeat heartbeat);
+        void sendHeartbeats(long spareDiskBytes);
 
         /** Reports that a queue gets no further replica for lack of disk space. Called at most once a minute. */
         void lacksDiskSpace(QueueRecord queue);
@@ -85,11 +84,11 @@ public final class Controller {
     private boolean isRunning;
     private boolean hasRehearsed;
 
-    public Controller(Incarnation self, Loop loop, Host host) {
+    public Controller(Incarnation self, Loop loop, FailureDetector detector, Host host) {
         this.self = self;
         this.loop = loop;
         this.host = host;
-        this.detector = new FailureDetector(self);
+        this.detector = detector;
     }
 
     /** Sets whether the queues that this node leads get more replicas if they have too few. */
@@ -129,10 +128,7 @@ public final class Controller {
         if (host.catalog().cluster().replicates()) {
             update();
             rehearse();
-            if (host.followsLog()) {
-                Heartbeat heartbeat = new Heartbeat(detector.lost(), spareDiskBytes.getAsLong());
-                others().forEach(other -> host.sendHeartbeat(other.node(), heartbeat));
-            }
+            host.sendHeartbeats(spareDiskBytes.getAsLong());
         }
     }
 
@@ -144,11 +140,6 @@ public final class Controller {
             catalog.decide(new Command.ReportReach(
                     catalog.cluster().availability().version(), List.of(self.node()), List.of()));
         }
-    }
-
-    /** Another node's heartbeat has arrived. */
-    public void heard(Incarnation from, Heartbeat heartbeat) {
-        detector.heard(from, heartbeat);
     }
 
     /** The catalog, its leader or a connection has changed. */
@@ -164,13 +155,7 @@ public final class Controller {
         if (!isRunning) {
             return;
         }
-        detector.advance(loop.nowMillis(), host.leader() != null);
-        List<Incarnation> others = others();
-        detector.watch(others);
-        others.stream()
-                .map(Incarnation::node)
-                .filter(node -> !host.isConnected(node))
-                .forEach(detector::disconnected);
+        host.judgePeers(loop.nowMillis());
         NodeAvailability agreed = host.catalog().cluster().availability();
         if (self.node().equals(host.leader())) {
             reportReach(agreed);
@@ -185,17 +170,10 @@ public final class Controller {
         }
     }
 
-    private List<Incarnation> others() {
-        Catalog catalog = host.catalog();
-        return catalog.startedMembers().stream()
-                .filter(node -> !node.equals(self.node()))
-                .map(node -> Objects.requireNonNull(catalog.incarnation(node)))
-                .toList();
-    }
-
     /** A leader that has lost its majority is the one that is cut off, and reports nothing. */
     private void reportReach(NodeAvailability agreed) {
-        NodeAvailability seen = detector.correct(agreed);
+        NodeAvailability resolved = detector.resolveCuts(agreed);
+        NodeAvailability seen = host.isMajority(resolved::isUp) ? resolved : detector.correct(agreed);
         if (!seen.equals(agreed) && host.isMajority(seen::isUp)) {
             propose(new Command.ReportReach(agreed.version(), seen.down(), seen.cuts()));
         }
@@ -215,7 +193,7 @@ public final class Controller {
                 .filter(node -> availability.connects(self.node(), node) && detector.spareDiskBytes(node) > 0)
                 .toList();
         List<NodeId> gone = availability.down().stream()
-                .filter(node -> detector.silentMillis(node) >= MOVE_TIMEOUT_MILLIS)
+                .filter(node -> detector.absentMillis(node) >= MOVE_TIMEOUT_MILLIS)
                 .toList();
         long period = loop.nowMillis() / PERIOD_MILLIS;
         Inputs inputs = new Inputs(catalog.replicas().changes(), availability.version(), targets, gone, period);

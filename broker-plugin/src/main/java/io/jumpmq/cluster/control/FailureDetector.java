@@ -1,65 +1,59 @@
 package io.jumpmq.cluster.control;
 
 import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.catalog.NodeAvailability.Cut;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Tells from heartbeats which nodes are down, and which pairs of the others are cut off from each other. Each heartbeat names the nodes
- * that its sender has lost, so a cut in either direction is seen from both ends. Every node keeps this state, so that a new controller
- * need not wait for a timeout of its own.
+ * The one judge of a node's peers: it tells from heartbeats which nodes are down, and which links are cut. Each
+ * heartbeat names the nodes that its sender has lost, so a cut in either direction is seen from both ends. Every node
+ * keeps this state, so that a new controller need not wait for a timeout of its own.
  *
  * <p>Silence counts only while this node runs: its own pause says nothing about the others. After a stall it also gives them more
  * time. All nodes apply the same log, so they are probably busy too, and a needless failover of many queues would stall them again.
  */
-final class FailureDetector {
-    private static final long SILENCE_MILLIS = 2_000;
-
+public final class FailureDetector {
     /** A longer gap between two calls is a stall of this process, and counts as no more than this. */
     private static final long MAX_STEP_MILLIS = 500;
 
     private static final long MAX_EXTENSION_MILLIS = 8_000;
 
-    private static final class Peer {
-        final Incarnation incarnation;
-        boolean wasHeard;
-        boolean isLost;
-        long silentMillis;
-
-        /** How long it has reported this node as lost. */
-        long deafMillis;
-
-        Heartbeat last = Heartbeat.NONE;
-
-        Peer(Incarnation incarnation) {
-            this.incarnation = incarnation;
-        }
-
-        boolean hasLost(Incarnation other) {
-            return last.lost().contains(other);
-        }
-    }
+    /** Nodes notice a failure or a return at different moments, which looks like a cut for a shorter time than this. */
+    private static final long LASTING_CUT_MILLIS = 2_500;
 
     private final Incarnation self;
     private final Map<NodeId, Peer> peers = new LinkedHashMap<>();
+
+    /** How long current heartbeats have shown each cut, including those of this node. */
+    private final Map<Cut, Long> cutMillis = new HashMap<>();
+
     private long advancedMillis;
 
     /** Added to the timeout: twice the last stall, less half the time since. */
     private long extensionMillis;
 
-    FailureDetector(Incarnation self) {
+    public FailureDetector(Incarnation self) {
         this.self = self;
     }
 
+    // Evidence.
+
     /** Watches these incarnations from now on; one that is new starts without a history. */
-    void watch(Collection<Incarnation> others) {
-        peers.values().removeIf(peer -> !others.contains(peer.incarnation));
-        others.forEach(other -> peers.computeIfAbsent(other.node(), unused -> new Peer(other)));
+    public void watch(Collection<Incarnation> others) {
+        peers.values().removeIf(peer -> !others.contains(peer.recorded()));
+        others.forEach(other -> peers.computeIfAbsent(other.node(), unused -> new Peer(self, other)));
     }
 
     /**
@@ -67,79 +61,143 @@ final class FailureDetector {
      *
      * @param expectsAll false while the cluster has no leader: a node that was never heard may be waiting for one to record its start
      */
-    void advance(long nowMillis, boolean expectsAll) {
+    public void advance(long nowMillis, boolean expectsAll) {
         long gap = advancedMillis == 0 ? 0 : nowMillis - advancedMillis;
         long step = Math.min(gap, MAX_STEP_MILLIS);
         extensionMillis = Math.max(extensionMillis - step / 2, Math.min(2 * (gap - step), MAX_EXTENSION_MILLIS));
         advancedMillis = nowMillis;
-        for (Peer peer : peers.values()) {
-            peer.silentMillis += peer.wasHeard || expectsAll ? step : 0;
-            peer.isLost |= peer.silentMillis >= SILENCE_MILLIS + extensionMillis;
-            peer.deafMillis = peer.hasLost(self) ? peer.deafMillis + step : 0;
-        }
+        peers.values().forEach(peer -> peer.advance(step, extensionMillis, expectsAll));
+        List<Cut> cuts = cutsAmong(current().toList());
+        peers.values().stream().filter(this::isBehindCut).map(this::cutTo).forEach(cuts::add);
+        cutMillis.keySet().retainAll(cuts);
+        cuts.forEach(cut -> cutMillis.merge(cut, step, Long::sum));
     }
 
-    void heard(Incarnation from, Heartbeat heartbeat) {
-        Peer peer = peers.get(from.node());
-        if (peer != null && peer.incarnation.equals(from)) {
-            peer.wasHeard = true;
-            peer.isLost = false;
-            peer.silentMillis = 0;
-            peer.last = heartbeat;
-        }
+    public void heard(Incarnation from, Heartbeat heartbeat) {
+        peer(from.node()).ifPresent(peer -> peer.heard(from, heartbeat));
     }
 
     /** There is no connection to this node. If there was one before, that needs no timeout. */
-    void disconnected(NodeId node) {
-        Peer peer = peers.get(node);
-        if (peer != null) {
-            peer.isLost |= peer.wasHeard;
-        }
+    public void disconnected(NodeId node) {
+        peer(node).ifPresent(Peer::disconnected);
     }
+
+    private Optional<Peer> peer(NodeId node) {
+        return Optional.ofNullable(peers.get(node));
+    }
+
+    private Stream<Peer> current() {
+        return peers.values().stream().filter(Peer::isCurrent);
+    }
+
+    /** Whether an unresponsive peer is alive. A witness without a leader does not report nodes that it never heard. */
+    private boolean isBehindCut(Peer peer) {
+        return peer.isUnresponsive()
+                && (peer.isCurrent()
+                        || current()
+                                .anyMatch(witness ->
+                                        witness.last().leader() != null && !witness.hasLost(peer.recorded())));
+    }
+
+    private Cut cutTo(Peer peer) {
+        return Cut.between(self.node(), peer.node());
+    }
+
+    private static List<Cut> cutsAmong(List<Peer> some) {
+        List<Cut> cuts = new ArrayList<>();
+        for (int i = 0; i < some.size(); i++) {
+            Peer one = some.get(i);
+            for (Peer other : some.subList(0, i)) {
+                if (one.hasLost(other.recorded()) || other.hasLost(one.recorded())) {
+                    cuts.add(Cut.between(one.node(), other.node()));
+                }
+            }
+        }
+        return cuts;
+    }
+
+    private boolean isLasting(Cut cut) {
+        return cutMillis.getOrDefault(cut, 0L) >= LASTING_CUT_MILLIS;
+    }
+
+    // Verdicts for this node.
 
     /** The nodes that this one no longer hears. */
-    List<Incarnation> lost() {
-        return peers.values().stream()
-                .filter(peer -> peer.isLost)
-                .map(peer -> peer.incarnation)
-                .toList();
+    public List<Incarnation> lost() {
+        return peers.values().stream().filter(Peer::isLost).map(Peer::recorded).toList();
     }
 
-    long silentMillis(NodeId node) {
-        Peer peer = peers.get(node);
-        return peer == null ? 0 : peer.silentMillis;
+    /** The nodes with which heartbeats have timed out, in either direction. */
+    public Set<NodeId> unresponsive() {
+        return peers.values().stream()
+                .filter(Peer::isUnresponsive)
+                .map(Peer::node)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** The other end of a lasting cut, if the cluster continues with that node and without this one. */
+    public Optional<NodeId> cutOffFrom(NodeAvailability agreed) {
+        return peers.values().stream()
+                .filter(peer -> isLasting(cutTo(peer)))
+                .map(Peer::node)
+                .filter(node -> isLeader(node) || (agreed.isUp(node) && !agreed.isUp(self.node())))
+                .findFirst();
+    }
+
+    /** A node that is cut off from the leader cannot read in the catalog that it was declared down. */
+    private boolean isLeader(NodeId node) {
+        return current().anyMatch(witness -> node.equals(witness.last().leader()));
+    }
+
+    // Verdicts for the controller.
+
+    long absentMillis(NodeId node) {
+        return peer(node).map(Peer::absentMillis).orElse(0L);
     }
 
     /** As of a node's last heartbeat; 0 without one. */
     long spareDiskBytes(NodeId node) {
-        Peer peer = peers.get(node);
-        return peer == null ? 0 : peer.last.spareDiskBytes();
-    }
-
-    /** Whether a peer does not hear this node. After a stall of this node, the peer first gets time to hear it again. */
-    private boolean isDeaf(Peer peer) {
-        return peer.hasLost(self) && peer.deafMillis >= Math.min(extensionMillis, SILENCE_MILLIS);
+        return peer(node).map(Peer::last).orElse(Heartbeat.NONE).spareDiskBytes();
     }
 
     /** The agreed availability, corrected by what this node knows. A node that it has no evidence about stays as it is. */
     NodeAvailability correct(NodeAvailability agreed) {
         List<NodeId> down = new ArrayList<>();
         List<Peer> up = new ArrayList<>();
-        List<NodeAvailability.Cut> cuts = new ArrayList<>();
         for (Peer peer : peers.values()) {
-            NodeId node = peer.incarnation.node();
-            boolean staysDown = !agreed.isUp(node) && (!peer.wasHeard || peer.hasLost(self));
-            if (peer.isLost || isDeaf(peer) || staysDown) {
-                down.add(node);
-                continue;
+            if (peer.isDown(!agreed.isUp(peer.node()), extensionMillis)) {
+                down.add(peer.node());
+            } else {
+                up.add(peer);
             }
-            for (Peer other : up) {
-                if (peer.hasLost(other.incarnation) || other.hasLost(peer.incarnation)) {
-                    cuts.add(NodeAvailability.Cut.between(node, other.incarnation.node()));
-                }
-            }
-            up.add(peer);
         }
-        return new NodeAvailability(agreed.version(), down, cuts, agreed.drained());
+        return new NodeAvailability(agreed.version(), down, cutsAmong(up), agreed.drained());
+    }
+
+    /**
+     * As {@link #correct}, with one end of each lasting cut down too, so that all nodes that are up reach each other.
+     * An end that is down stays down until its cut has healed.
+     */
+    NodeAvailability resolveCuts(NodeAvailability agreed) {
+        NodeAvailability seen = correct(agreed);
+        List<NodeId> down = new ArrayList<>(seen.down());
+        Comparator<NodeId> dispensability = Comparator.comparing(agreed.down()::contains);
+        dispensability = dispensability
+                .thenComparingLong(node -> seen.cuts().stream()
+                        .flatMap(FailureDetector::ends)
+                        .filter(node::equals)
+                        .count())
+                .thenComparing(agreed::isDrained);
+        for (Cut cut : seen.cuts()) {
+            boolean wasResolved = agreed.cuts().contains(cut) && !ends(cut).allMatch(agreed::isUp);
+            if ((isLasting(cut) || wasResolved) && ends(cut).noneMatch(down::contains)) {
+                down.add(ends(cut).max(dispensability).orElseThrow());
+            }
+        }
+        return new NodeAvailability(seen.version(), down, seen.cuts(), seen.drained());
+    }
+
+    private static Stream<NodeId> ends(Cut cut) {
+        return Stream.of(cut.one(), cut.other());
     }
 }

@@ -5,26 +5,49 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What each node sends to each other one four times a second.
+ * What each node sends to each other one four times a second. Older nodes send and read only the first two fields.
  *
  * @param lost the nodes that the sender no longer hears
  * @param spareDiskBytes how much the sender can store before its disk alarm
+ * @param followsLog false while the sender cannot apply the log, so that it would not learn that it leads a queue
+ * @param leader the catalog's leader; null if the sender knows none
  */
-public record Heartbeat(List<Incarnation> lost, long spareDiskBytes) {
+public record Heartbeat(
+        List<Incarnation> lost,
+        long spareDiskBytes,
+        boolean followsLog,
+        @Nullable NodeId leader) {
+    /** The catalog version of the nodes that read {@link #followsLog}. */
+    public static final int FOLLOWS_LOG_VERSION = 5;
+
     static final Heartbeat NONE = new Heartbeat(List.of(), 0);
+
+    /** That of an older node, which is silent while it does not follow the log. */
+    Heartbeat(List<Incarnation> lost, long spareDiskBytes) {
+        this(lost, spareDiskBytes, true, null);
+    }
 
     public void write(ByteBuf out) {
         Wire.writeList(
                 out, lost, (to, node) -> Wire.writeUuid(to, node.node().value()).writeLong(node.number()));
-        out.writeLong(spareDiskBytes);
+        out.writeLong(spareDiskBytes).writeBoolean(followsLog).writeBoolean(leader != null);
+        if (leader != null) {
+            Wire.writeUuid(out, leader.value());
+        }
     }
 
     public static Heartbeat read(ByteBuf in) {
-        return new Heartbeat(
-                Wire.readList(
-                        in, from -> new Incarnation(NodeId.of(from.readLong(), from.readLong()), from.readLong())),
-                in.readLong());
+        List<Incarnation> lost = Wire.readList(in, from -> new Incarnation(readNode(from), from.readLong()));
+        long spareDiskBytes = in.readLong();
+        return in.isReadable()
+                ? new Heartbeat(lost, spareDiskBytes, in.readBoolean(), in.readBoolean() ? readNode(in) : null)
+                : new Heartbeat(lost, spareDiskBytes);
+    }
+
+    private static NodeId readNode(ByteBuf in) {
+        return NodeId.of(in.readLong(), in.readLong());
     }
 }

@@ -223,6 +223,17 @@ public final class ClusterQueues implements QueuePlacement {
         return home == null ? LinkFigures.NONE : home.linkFigures();
     }
 
+    /** False while a lane to a node's queues is down. Any thread. */
+    public boolean reaches(NodeId node) {
+        Home home = homes.get(node);
+        return home == null || home.isReachable();
+    }
+
+    /** Whether a node leads queues that this process cannot reach. Any thread. */
+    public boolean missesQueuesOf(NodeId node) {
+        return !reaches(node) && !home(node).queues().isEmpty();
+    }
+
     private Home home(NodeId node) {
         return homes.computeIfAbsent(
                 node,

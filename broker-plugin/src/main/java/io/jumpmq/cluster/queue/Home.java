@@ -145,6 +145,11 @@ final class Home {
         drops.count(reason, place, messages);
     }
 
+    /** Whether every loop can send to its queues. */
+    boolean isReachable() {
+        return links.stream().noneMatch(HomeLink::isDown);
+    }
+
     /** Whether it has any queues. */
     boolean isUsed() {
         return !queues.isEmpty() || !replicas.isEmpty();

@@ -21,6 +21,7 @@ final class HomeLink {
     private @Nullable HomeLane lane;
     private boolean isConnecting;
     private boolean hasTried;
+    private volatile boolean isDown;
     private long lanes;
     private volatile Map<Long, QueueLag> lags = Map.of();
     private volatile QueueLag unreceived = QueueLag.NONE;
@@ -62,6 +63,11 @@ final class HomeLink {
         return lane;
     }
 
+    /** Whether a lane is needed, and the last one was lost or could not be opened. Any thread. */
+    boolean isDown() {
+        return isDown;
+    }
+
     /** Has it connect, if it does not. */
     void connect() {
         if (isConnecting) {
@@ -87,6 +93,7 @@ final class HomeLink {
     private void timeOut(HomeLane pending) {
         if (lane == pending && !pending.isOpen()) {
             lane = null;
+            isDown = true;
             pending.giveUp();
         }
     }
@@ -97,6 +104,7 @@ final class HomeLink {
             return false;
         }
         lane = which;
+        isDown = false;
         home.laneOpened();
         loop.schedule(() -> look(which), 0);
         return true;
@@ -163,7 +171,8 @@ final class HomeLink {
         throttled.values().forEach(queue -> queue.throttle(-1));
         throttled.clear();
         isConnecting = false;
-        if (home.isUsed()) {
+        isDown = home.isUsed();
+        if (isDown) {
             connect();
         } else {
             hasTried = false;

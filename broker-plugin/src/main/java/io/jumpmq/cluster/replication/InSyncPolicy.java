@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.replication;
 
+import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.flow.Congestion;
@@ -100,7 +101,9 @@ final class InSyncPolicy {
     /** Rule 4: the leader first waits for the follower, and proposes it once it has flushed all that is safe. */
     private void reviewOutOfSync(ReplicaSet set, FollowerSession follower, boolean keepsUp, boolean isNeeded) {
         if (!proposed.contains(follower.node())) {
-            follower.await((!isOnProbation(follower, keepsUp) || isNeeded) && keepsUp);
+            NodeAvailability agreed = shared.node.commands().catalog().cluster().availability();
+            boolean isEligible = !isOnProbation(follower, keepsUp) && agreed.isUp(follower.node());
+            follower.await((isEligible || isNeeded) && keepsUp);
         }
         if (follower.isAwaited()
                 && (proposed.contains(follower.node())

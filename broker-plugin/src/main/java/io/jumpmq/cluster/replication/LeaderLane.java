@@ -49,7 +49,6 @@ final class LeaderLane implements LaneHandler {
     private final IntObjectMap<FollowerSession> sessions = new IntObjectHashMap<>();
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
     private final CatchUpQueue catchUp;
-    private final Reach reach;
     private @Nullable Connection connection;
     private boolean isConnecting;
     private boolean isOpen;
@@ -76,13 +75,11 @@ final class LeaderLane implements LaneHandler {
         this.shared = shared;
         this.node = node;
         this.there = there;
-        this.reach = new Reach(shared.loop, this);
         this.catchUp = new CatchUpQueue(shared, this);
     }
 
     void add(FollowerSession follower) {
         followers.add(follower);
-        reach.watch();
         if (isOpen) {
             follower.begin();
         } else {
@@ -101,12 +98,8 @@ final class LeaderLane implements LaneHandler {
         }
     }
 
-    boolean isUsed() {
-        return !followers.isEmpty();
-    }
-
     boolean isInReach() {
-        return reach.isInReach();
+        return shared.isResponsive(node);
     }
 
     /** Has each queue review its followers. */
@@ -185,13 +178,6 @@ final class LeaderLane implements LaneHandler {
         endRecord(table.length);
     }
 
-    void ping() {
-        if (isOpen) {
-            begin(Protocol.Request.PING, 0);
-            endRecord(0);
-        }
-    }
-
     /** Returns the record's size. */
     int send(Protocol.Request type, int session, Stored message) {
         Connection open = Objects.requireNonNull(connection);
@@ -266,7 +252,6 @@ final class LeaderLane implements LaneHandler {
     public void received(ByteBuf fragment) {
         Connection open = Objects.requireNonNull(connection);
         ByteBuf in = open.in.receive(fragment);
-        reach.heard();
         while (in.isReadable()) {
             Protocol.Response type = Protocol.readResponse(in);
             FollowerSession follower = sessions.get(in.readInt());

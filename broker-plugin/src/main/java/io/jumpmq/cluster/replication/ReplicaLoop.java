@@ -12,6 +12,7 @@ import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.cluster.link.Links;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -53,12 +54,13 @@ final class ReplicaLoop {
 
     private record Proposal(ReplicaRequest request, Receiver<Outcome> answer) {}
 
-    private final Map<Destination, LeaderLane> outgoing = new HashMap<>();
+    private final Map<Destination, LeaderLane> outgoing = new LinkedHashMap<>();
     private final Map<NodeId, Long> loggedSlowMillis = new HashMap<>();
     private final Runnable endTurn = this::endTurn;
     private List<Safety> written = new ArrayList<>();
     private List<Proposal> proposals = new ArrayList<>();
     private List<Runnable> reviews = new ArrayList<>();
+    private Set<NodeId> unresponsive = Set.of();
     private long reviewDelayMillis = REVIEW_MILLIS;
     private boolean isSweeping;
     private long runningMillis;
@@ -83,6 +85,15 @@ final class ReplicaLoop {
     LeaderLane lane(NodeId follower, int itsLoop) {
         return outgoing.computeIfAbsent(
                 new Destination(follower, itsLoop), unused -> new LeaderLane(this, follower, itsLoop));
+    }
+
+    boolean isResponsive(NodeId follower) {
+        return !unresponsive.contains(follower);
+    }
+
+    void setUnresponsive(Set<NodeId> nodes) {
+        unresponsive = nodes;
+        List.copyOf(outgoing.values()).forEach(LeaderLane::changed);
     }
 
     int loopCount(NodeId follower) {

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.Replica;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.ReplicationStatus;
@@ -15,6 +16,7 @@ import io.jumpmq.cluster.link.Links;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Runs this node's replicas: opens, hands over and drops them as the catalog changes. On the catalog's loop, unless stated. */
@@ -53,6 +55,11 @@ public final class Replicas implements ReplicationStatus {
     /** Limits catch-up that no confirm waits for, in bytes per second. Any thread. */
     public void limitCatchUp(long bytesPerSecond) {
         catchUpRate.limit(bytesPerSecond);
+    }
+
+    /** Takes the failure detector's verdict. A leader stops serving while too few of its followers respond. */
+    public void setUnresponsive(Set<NodeId> nodes) {
+        loops.forEach(shared -> catalogLoop.send(shared.loop, shared::setUnresponsive, nodes));
     }
 
     /** A queue is new, or has other replicas or another leader. A queue without a replica set runs when this returns. */

@@ -50,7 +50,7 @@ final class RouterCluster implements Cluster {
                 .toList();
     }
 
-    private static MemberState unreachable(MemberState node) {
+    static MemberState unreachable(MemberState node) {
         return new MemberState(node.member(), node.role(), false, null, node.appliedIndex(), node.alarms());
     }
 

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.cluster.RouterState;
@@ -19,6 +20,7 @@ import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.cluster.link.Wire;
+import io.jumpmq.cluster.queue.ClusterQueues;
 import io.jumpmq.cluster.queue.RouteVersion;
 import io.jumpmq.gossip.Address;
 import io.jumpmq.gossip.EveryTopic;
@@ -61,8 +63,8 @@ public final class RouterNode implements Routers, AutoCloseable {
         private Set<Address> seeds = Set.of();
         private boolean wasCutOff;
 
-        Following(ClusterLoad load) {
-            uplink = new Uplink(loop, links, incarnation, follower, endpoint, introduced, load, log);
+        Following(ClusterLoad load, ClusterQueues queues) {
+            uplink = new Uplink(loop, links, incarnation, follower, endpoint, introduced, load, queues, log);
         }
 
         @Override
@@ -173,12 +175,17 @@ public final class RouterNode implements Routers, AutoCloseable {
     }
 
     /** Starts gossip and the uplink, and completes when the router has the catalog. On the starting thread. */
-    public CompletableFuture<?> follow(ClientConnections connections, ClusterLoad load) {
-        Following started = new Following(load);
+    public CompletableFuture<?> follow(ClientConnections connections, ClusterLoad load, ClusterQueues queues) {
+        Following started = new Following(load, queues);
         following = started;
         started.endpoint.socket().bind(wiring);
         loop.submit(uplink -> log.start(uplink, connections), started.uplink);
         return log.firstConnection().thenRun(() -> loop.submit(Following::watch, started));
+    }
+
+    /** Any thread. */
+    public Fitness fitness() {
+        return new Fitness(following().uplink.fault(), log.isCutOff());
     }
 
     /** Why the uplink last failed. Any thread. */

@@ -11,6 +11,7 @@ import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.PendingRequests;
 import io.jumpmq.cluster.link.Wire;
+import io.jumpmq.cluster.queue.ClusterQueues;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.List;
@@ -53,7 +54,9 @@ final class Uplink {
     private final CatalogFollower follower;
     private final GossipEndpoint endpoint;
     private final ClusterLoad load;
+    private final ClusterQueues queues;
     private final Listener listener;
+    private final CutLinks cuts = new CutLinks();
     private volatile List<MemberState> nodes;
     private volatile long syncedMillis = Long.MIN_VALUE / 2;
     private volatile String lastFailure = "no response yet";
@@ -69,6 +72,7 @@ final class Uplink {
             GossipEndpoint endpoint,
             List<MemberState> nodes,
             ClusterLoad load,
+            ClusterQueues queues,
             Listener listener) {
         this.loop = loop;
         this.links = links;
@@ -77,6 +81,7 @@ final class Uplink {
         this.endpoint = endpoint;
         this.nodes = nodes;
         this.load = load;
+        this.queues = queues;
         this.listener = listener;
     }
 
@@ -86,9 +91,16 @@ final class Uplink {
         links.open(node.id(), Links.Service.ROUTERS, 0, loop, session);
     }
 
-    /** The nodes as the last sync has reported them. Any thread. */
+    /** The nodes as the last sync has reported them; unreachable too if this router has no lane. Any thread. */
     List<MemberState> nodes() {
-        return nodes;
+        return nodes.stream()
+                .map(node -> queues.reaches(node.member().id()) ? node : RouterCluster.unreachable(node))
+                .toList();
+    }
+
+    /** See {@link CutLinks#fault}. */
+    String fault() {
+        return cuts.fault();
     }
 
     /** Any thread. */
@@ -191,6 +203,11 @@ final class Uplink {
 
         private void synced(List<MemberState> states, long sentMillis) {
             nodes = states.isEmpty() ? nodes : states;
+            List<Member> up = states.stream()
+                    .filter(MemberState::isReachable)
+                    .map(MemberState::member)
+                    .toList();
+            cuts.update(sentMillis, up, member -> queues.missesQueuesOf(member.id()));
             if (follower.index() > 0) {
                 syncedMillis = sentMillis;
             }

@@ -2,7 +2,10 @@ package io.jumpmq.management.node;
 
 import org.jspecify.annotations.Nullable;
 
-/** Whether a node serves clients: not while it is drained, nor while it pauses in a minority. Neither ends the other. Any thread. */
+/**
+ * Whether a node serves clients: not while it has a fault, is drained, or pauses in a minority. None of these ends
+ * another. Any thread; readers never wait.
+ */
 public final class Availability {
     /** Carries it out. */
     public interface Listener {
@@ -17,58 +20,71 @@ public final class Availability {
     }
 
     private volatile @Nullable Listener listener;
-    private boolean isDrained;
-    private boolean isInMinority;
+    private volatile boolean isDrained;
+    private volatile boolean isInMinority;
+    private volatile String fault = "";
+    private String announced = "";
 
     /** Who is told from now on. */
     public void listen(Listener told) {
         listener = told;
     }
 
-    /** Whether the node has to pause because it reaches too few others. */
-    public synchronized void pauseInMinority(boolean pauses) {
-        become(isDrained, pauses);
+    /** Sets whether the node has to pause because it reaches too few others. Returns whether that is a change. */
+    public synchronized boolean pauseInMinority(boolean pauses) {
+        isInMinority = pauses;
+        return announce();
+    }
+
+    /** Sets why the node is unable to serve; empty if it is able. Returns whether that is a change. */
+    public synchronized boolean setFault(String reason) {
+        fault = reason;
+        return announce();
     }
 
     public void drain() {
         synchronized (this) {
-            become(true, isInMinority);
+            isDrained = true;
+            announce();
         }
         Listener told = listener;
         if (told != null) {
-            told.handOver(); // Without the lock, which the catalog's loop takes, too.
+            told.handOver(); // Without the lock, since it waits.
         }
     }
 
     public synchronized void revive() {
-        become(false, isInMinority);
+        isDrained = false;
+        announce();
     }
 
-    public synchronized boolean isDrained() {
+    public boolean isDrained() {
         return isDrained;
     }
 
     /** Why the node serves no clients; empty: it does. */
-    public synchronized String whyNot() {
-        if (isDrained) {
+    public String whyNot() {
+        String reason = fault;
+        if (!reason.isEmpty()) {
+            return reason;
+        } else if (isDrained) {
             return "this node is drained for maintenance until 'jumpmq ctl revive' or a restart";
         }
         return isInMinority ? "this node has lost quorum and is paused" : "";
     }
 
-    private void become(boolean drained, boolean inMinority) {
-        String before = whyNot();
-        isDrained = drained;
-        isInMinority = inMinority;
+    private boolean announce() {
         String reason = whyNot();
         Listener told = listener;
-        if (told == null || reason.equals(before)) {
-            return;
+        if (told == null || reason.equals(announced)) {
+            return false;
         }
+        announced = reason;
         if (reason.isEmpty()) {
             told.resume();
         } else {
             told.pause(reason);
         }
+        return true;
     }
 }

@@ -1,0 +1,112 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.cluster.Fitness;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.control.FailureDetector;
+import io.jumpmq.cluster.control.Heartbeat;
+import io.jumpmq.cluster.queue.ClusterQueues;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the {@link FailureDetector}: sends heartbeats, and passes the verdicts on to replication, the member list and
+ * readiness. On the catalog's loop.
+ */
+final class Liveness {
+    private final NodeId self;
+    private final ClusterCatalogLog log;
+    private final Peers peers;
+    private final FailureDetector detector;
+    private @Nullable ClusterQueues queues;
+    private Set<NodeId> unresponsive = Set.of();
+
+    /** The other end of the cut link for which the cluster has declared this node down. */
+    private @Nullable NodeId cutOffFrom;
+
+    Liveness(NodeId self, ClusterCatalogLog log, Peers peers, FailureDetector detector) {
+        this.self = self;
+        this.log = log;
+        this.peers = peers;
+        this.detector = detector;
+    }
+
+    void attach(ClusterQueues attached) {
+        queues = attached;
+    }
+
+    /** Whether a node is this one, or responds and has its queues within reach of this one's clients. */
+    boolean isReachable(NodeId node) {
+        return peers.isConnected(node) && !unresponsive.contains(node) && (queues == null || queues.reaches(node));
+    }
+
+    Fitness fitness() {
+        Engine engine = log.engine();
+        boolean isIsolated =
+                engine != null && log.isWithoutLeader() && !Voting.isMajority(engine.voters(), this::isReachable);
+        return new Fitness(fault(), isIsolated || !followsLog());
+    }
+
+    private String fault() {
+        if (!log.alarm().isEmpty()) {
+            return "catalog replication has stopped on this node: " + log.alarm();
+        }
+        return cutOffFrom == null
+                ? ""
+                : "this node's link to node '" + log.nameOf(cutOffFrom)
+                        + "' is down, and the cluster continues without this node";
+    }
+
+    /** Whether this node can apply the entries that the leader sends. */
+    private boolean followsLog() {
+        Engine engine = log.engine();
+        return engine != null && engine.isRunning() && !engine.lacksEntries();
+    }
+
+    void sendHeartbeats(long spareDiskBytes) {
+        ClusterRecord cluster = log.catalog().cluster();
+        Heartbeat heartbeat = new Heartbeat(detector.lost(), spareDiskBytes, followsLog(), log.leader());
+        for (Incarnation other : others()) {
+            if (heartbeat.followsLog() || cluster.versionOf(other.node()) >= Heartbeat.FOLLOWS_LOG_VERSION) {
+                peers.send(other.node(), heartbeat);
+            }
+        }
+    }
+
+    void update(long nowMillis) {
+        detector.advance(nowMillis, log.leader() != null);
+        List<Incarnation> others = others();
+        detector.watch(others);
+        others.stream()
+                .map(Incarnation::node)
+                .filter(node -> !peers.isConnected(node))
+                .forEach(detector::disconnected);
+        Set<NodeId> before = unresponsive;
+        // Peers send heartbeats to a new member only once its first start is recorded.
+        unresponsive = log.catalog().incarnation(self) == null ? Set.of() : detector.unresponsive();
+        if (queues != null && !unresponsive.equals(before)) {
+            queues.replicas().setUnresponsive(unresponsive);
+        }
+        NodeAvailability agreed = log.catalog().cluster().availability();
+        cutOffFrom = detector.cutOffFrom(agreed).orElse(hasRejoined(agreed) ? null : cutOffFrom);
+    }
+
+    /** The evidence of a cut may end before the cut does: a node that cannot send soon loses all its lanes. */
+    private boolean hasRejoined(NodeAvailability agreed) {
+        NodeId leader = log.leader();
+        return leader != null && isReachable(leader) && agreed.isUp(self);
+    }
+
+    private List<Incarnation> others() {
+        Catalog catalog = log.catalog();
+        return catalog.startedMembers().stream()
+                .filter(node -> !node.equals(self))
+                .map(node -> Objects.requireNonNull(catalog.incarnation(node)))
+                .toList();
+    }
+}

@@ -1,0 +1,112 @@
+package io.jumpmq.cluster.control;
+
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+
+/**
+ * What the heartbeats of one other node show. There are two verdicts:
+ *
+ * <ul>
+ *   <li><i>Lost</i> is about the incarnation that the catalog has recorded. A closed lane is enough, so that the queues
+ *       of a killed node fail over at once.
+ *   <li><i>Unresponsive</i> is about whichever incarnation runs. It takes a timeout, here or there, so that a lane that
+ *       reopens at once stops no queue.
+ * </ul>
+ */
+final class Peer {
+    private static final long TIMEOUT_MILLIS = 2_000;
+
+    /** How long a heartbeat's content counts as current. */
+    private static final long CURRENT_MILLIS = 1_000;
+
+    private final Incarnation self;
+    private final Incarnation recorded;
+    private Heartbeat last = Heartbeat.NONE;
+
+    private boolean wasHeard;
+    private boolean isLost;
+    private long absentMillis;
+
+    private boolean isUnresponsive;
+    private long silentMillis;
+    private long connectedMillis;
+
+    /** How long it has reported this node as lost. */
+    private long deafMillis;
+
+    Peer(Incarnation self, Incarnation recorded) {
+        this.self = self;
+        this.recorded = recorded;
+    }
+
+    /** See {@link FailureDetector#advance}. */
+    void advance(long stepMillis, long extensionMillis, boolean isExpected) {
+        absentMillis += wasHeard || isExpected ? stepMillis : 0;
+        silentMillis += stepMillis;
+        connectedMillis += stepMillis;
+        deafMillis = hasLost(self) ? deafMillis + stepMillis : 0;
+        long timeoutMillis = TIMEOUT_MILLIS + extensionMillis;
+        isLost |= absentMillis >= timeoutMillis;
+        isUnresponsive |=
+                silentMillis >= timeoutMillis || (isDeaf(extensionMillis) && connectedMillis >= CURRENT_MILLIS);
+    }
+
+    void heard(Incarnation from, Heartbeat heartbeat) {
+        last = heartbeat;
+        silentMillis = 0;
+        isUnresponsive &= hasLost(self);
+        if (from.equals(recorded)) {
+            wasHeard = true;
+            isLost = false;
+            absentMillis = 0;
+        }
+    }
+
+    void disconnected() {
+        isLost |= wasHeard;
+        connectedMillis = 0;
+    }
+
+    Incarnation recorded() {
+        return recorded;
+    }
+
+    NodeId node() {
+        return recorded.node();
+    }
+
+    Heartbeat last() {
+        return last;
+    }
+
+    boolean isCurrent() {
+        return silentMillis < CURRENT_MILLIS;
+    }
+
+    boolean isLost() {
+        return isLost;
+    }
+
+    boolean isUnresponsive() {
+        return isUnresponsive;
+    }
+
+    /** The time since the recorded incarnation was heard. */
+    long absentMillis() {
+        return absentMillis;
+    }
+
+    boolean hasLost(Incarnation other) {
+        return last.lost().contains(other);
+    }
+
+    /** Whether it does not hear this node. After a stall of this node, it first gets time to hear it again. */
+    private boolean isDeaf(long extensionMillis) {
+        return hasLost(self) && deafMillis >= Math.min(extensionMillis, TIMEOUT_MILLIS);
+    }
+
+    /** Whether the cluster should have it as down. Without evidence, it stays as it was. */
+    boolean isDown(boolean wasDown, long extensionMillis) {
+        return isLost || !last.followsLog() || isDeaf(extensionMillis) || (wasDown && (!wasHeard || hasLost(self)));
+    }
+}

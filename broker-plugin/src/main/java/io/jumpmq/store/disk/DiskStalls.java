@@ -1,0 +1,127 @@
+package io.jumpmq.store.disk;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Finds disk operations that do not return. Their age grows only with each {@link #check}, so a pause of the whole
+ * process is not taken for a stalled disk.
+ */
+public final class DiskStalls {
+    private static final long TIMEOUT_MILLIS = 10_000;
+
+    /** The timeout grows with the size of an operation: by 1 s for 4 MB. */
+    private static final long MIN_BYTES_PER_MILLI = 4_000;
+
+    private interface Call<T> {
+        T run() throws IOException;
+    }
+
+    private interface Action {
+        void run() throws IOException;
+    }
+
+    private static final class Operation {
+        long leftMillis;
+
+        Operation(long bytes) {
+            leftMillis = TIMEOUT_MILLIS + bytes / MIN_BYTES_PER_MILLI;
+        }
+    }
+
+    private final Set<Operation> running = ConcurrentHashMap.newKeySet();
+
+    /** The same disk, with its operations watched. */
+    public Disk watch(Disk disk) {
+        return new Watched(disk);
+    }
+
+    /** Ages the running operations, and returns what is wrong; empty if none is overdue. For one thread. */
+    public String check(long elapsedMillis) {
+        boolean isStalled = false;
+        for (Operation operation : running) {
+            operation.leftMillis -= elapsedMillis;
+            isStalled |= operation.leftMillis <= 0;
+        }
+        return isStalled ? "this node's disk has not responded for " + TIMEOUT_MILLIS / 1_000 + " s" : "";
+    }
+
+    private <T> T call(long bytes, Call<T> call) throws IOException {
+        Operation operation = new Operation(bytes);
+        running.add(operation);
+        try {
+            return call.run();
+        } finally {
+            running.remove(operation);
+        }
+    }
+
+    private void run(long bytes, Action action) throws IOException {
+        call(bytes, () -> {
+            action.run();
+            return action;
+        });
+    }
+
+    private final class Watched extends ForwardingDisk {
+        Watched(Disk disk) {
+            super(disk);
+        }
+
+        @Override
+        public File create(String name, long size, ByteBuffer head) throws IOException {
+            return watch(call(size, () -> super.create(name, size, head)));
+        }
+
+        @Override
+        public File open(String name) throws IOException {
+            return watch(call(0, () -> super.open(name)));
+        }
+
+        @Override
+        public void delete(String name) throws IOException {
+            run(0, () -> super.delete(name));
+        }
+
+        @Override
+        public void recycle(String name, String next) throws IOException {
+            run(0, () -> super.recycle(name, next));
+        }
+
+        @Override
+        public void replace(String name, ByteBuffer content) throws IOException {
+            run(content.remaining(), () -> super.replace(name, content));
+        }
+
+        @Override
+        public long usableBytes() throws IOException {
+            return call(0, super::usableBytes);
+        }
+
+        private File watch(File file) {
+            return new ForwardingFile(file) {
+                @Override
+                public void read(ByteBuffer into, long at) throws IOException {
+                    run(into.remaining(), () -> super.read(into, at));
+                }
+
+                @Override
+                public void write(ByteBuffer from, long at) throws IOException {
+                    run(from.remaining(), () -> super.write(from, at));
+                }
+
+                @Override
+                public void flush() throws IOException {
+                    run(0, super::flush);
+                }
+
+                @Override
+                public void truncate(long size) throws IOException {
+                    run(0, () -> super.truncate(size));
+                }
+            };
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.jumpmq.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.cluster.link.FaultProxy;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What real clients and probes see while links are cut. */
+@Tag("slow")
+class CutLinkClientsTest {
+    private final List<JumpMq> nodes = new ArrayList<>();
+    private final List<FaultProxy> proxies = new ArrayList<>();
+    private final List<Connection> connections = new ArrayList<>();
+    private Path secret;
+
+    @BeforeEach
+    void startThreeNodesBehindProxies(@TempDir Path folder) throws Exception {
+        secret = folder.resolve("secret");
+        for (int number = 1; number <= 3; number++) {
+            int port = Ports.free();
+            proxies.add(new FaultProxy(
+                    new InetSocketAddress("127.0.0.2", port),
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
+                    1));
+            Map<String, String> settings = Map.of(
+                    "cluster.port",
+                    "127.0.0.1:" + port,
+                    "cluster.host",
+                    "127.0.0.2",
+                    "cluster.secret_file",
+                    secret.toString());
+            nodes.add(EmbeddedCluster.startNode(
+                    number, folder, settings, number == 1 ? null : EmbeddedCluster.address(nodes.get(0))));
+        }
+        EmbeddedCluster.awaitVoters(nodes);
+    }
+
+    @AfterEach
+    void stop() {
+        proxies.forEach(FaultProxy::mend);
+        connections.forEach(Connection::abort);
+        nodes.forEach(JumpMq::close);
+        proxies.forEach(FaultProxy::close);
+    }
+
+    private Channel channel(JumpMq at) throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(at.uri());
+        factory.setAutomaticRecoveryEnabled(false);
+        Connection connection = factory.newConnection();
+        connections.add(connection);
+        return connection.createChannel();
+    }
+
+    private void cut(int one, int other) {
+        proxies.get(one - 1).cut("n" + other);
+        proxies.get(other - 1).cut("n" + one);
+    }
+
+    private static int readiness(JumpMq of) throws Exception {
+        return RouterScenario.ask(of.prometheusPort(), "GET", "/health/ready", "")
+                .statusCode();
+    }
+
+    private static void expectClose(Channel channel, String reason) {
+        Connection connection = channel.getConnection();
+        await().until(() -> !connection.isOpen());
+        AMQP.Connection.Close close =
+                (AMQP.Connection.Close) connection.getCloseReason().getReason();
+        assertThat(close.getReplyCode()).isEqualTo(320);
+        assertThat(close.getReplyText()).contains(reason, "connect to another node");
+    }
+
+    @Test
+    void aNodeThatIsCutOffFromTheLeaderClosesItsClientsUntilTheLinkHeals() throws Exception {
+        Channel cutOff = channel(nodes.get(1));
+        Channel bystander = channel(nodes.get(0));
+        cut(1, 2);
+        expectClose(cutOff, "link to node 'n1' is down");
+        assertThat(readiness(nodes.get(1))).isEqualTo(503);
+        assertThat(readiness(nodes.get(0))).isEqualTo(200);
+
+        proxies.forEach(FaultProxy::mend);
+        await().until(() -> readiness(nodes.get(1)) == 200);
+        assertThat(bystander.isOpen()).isTrue();
+    }
+
+    @Test
+    void aRouterThatCannotReachARunningNodeClosesItsClientsUntilTheLinkHeals() throws Exception {
+        channel(nodes.get(1)).queueDeclare("q", true, false, false, Map.of("x-queue-type", "quorum"));
+        try (JumpMq router = EmbeddedRouter.builder("r", EmbeddedCluster.address(nodes.get(0)), secret)
+                .prometheus(0)
+                .start()) {
+            Channel client = channel(router);
+            proxies.get(1).cut("r");
+            expectClose(client, "link to node 'n2' is down");
+            assertThat(readiness(router)).isEqualTo(503);
+
+            proxies.get(1).mend();
+            await().until(() -> readiness(router) == 200);
+            channel(router).queueDeclarePassive("q");
+        }
+    }
+
+    @Test
+    void anIsolatedNodeClosesOnlyTheConnectionsThatHoldKeys() throws Exception {
+        Channel holder = channel(nodes.get(2));
+        Channel publisher = channel(nodes.get(2));
+        holder.queueDeclare("q", true, false, false, Map.of("x-queue-type", "quorum", "x-elastic", true));
+        CompletableFuture<Object> delivery = new CompletableFuture<>();
+        holder.basicConsume("q", (tag, message) -> delivery.complete(message), tag -> {});
+        publisher.basicPublish("", "q", null, new byte[0]);
+        await().until(delivery::isDone);
+
+        cut(1, 3);
+        cut(2, 3);
+        expectClose(holder, "keys");
+        assertThat(publisher.isOpen()).isTrue();
+        assertThat(readiness(nodes.get(2))).isEqualTo(200);
+    }
+}
