@@ -18,18 +18,15 @@ import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ShortString;
 import java.net.URLDecoder;
-import java.net.URLEncoder;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +34,12 @@ import org.jspecify.annotations.Nullable;
  * and arguments apart.
  */
 public final class BindingResources {
+    /** How a properties_key may appear in a path, in order of precedence. */
+    private static final List<UnaryOperator<String>> KEY_SPELLINGS = List.of(
+            key -> key,
+            key -> URLDecoder.decode(key, UTF_8), // The client did not escape it again for the path.
+            key -> key.replace("%2A", "*")); // Release 755b374 did not escape '*', and tools have stored its keys.
+
     private final Node node;
 
     BindingResources(Node node) {
@@ -113,19 +116,16 @@ public final class BindingResources {
 
     private Change.BindingAdded one(Call call, DestinationKind kind) {
         List<Change.BindingAdded> all = bindings(List.of(call.visibleVhost()), between(call, kind));
-        // Who puts a properties_key into a path as it is has its escapes taken for those of the path.
-        return named(all, call.at("key"), key -> key)
-                .or(() -> named(all, call.at("key"), key -> URLDecoder.decode(key, UTF_8)))
-                // Release 755b374 did not escape '*', and tools have stored its keys.
-                .or(() -> named(all, call.at("key"), key -> key.replace("%2A", "*")))
+        return named(all, call.at("key"), PropertiesKey::of)
+                .or(() -> named(all, call.at("key"), PropertiesKey::legacy))
                 .orElseThrow(HttpError::notFound);
     }
 
     private static Optional<Change.BindingAdded> named(
-            List<Change.BindingAdded> bindings, String name, UnaryOperator<String> form) {
-        return bindings.stream()
-                .filter(binding -> form.apply(propertiesKey(binding.key(), binding.arguments()))
-                        .equals(name))
+            List<Change.BindingAdded> bindings, String name, BiFunction<String, FieldTable, String> propertiesKey) {
+        return KEY_SPELLINGS.stream()
+                .flatMap(spelling -> bindings.stream()
+                        .filter(one -> name.equals(spelling.apply(propertiesKey.apply(one.key(), one.arguments())))))
                 .findFirst();
     }
 
@@ -150,7 +150,7 @@ public final class BindingResources {
                 vhost.name(), call.at("source"), kind, call.at("destination"), key, arguments, call.operator()));
         String location = "../../../../" + encoded(vhost.name()) + "/e/" + encoded(call.at("source"))
                 + (kind == DestinationKind.QUEUE ? "/q/" : "/e/") + encoded(call.at("destination")) + "/"
-                + encoded(propertiesKey(key, arguments));
+                + encoded(PropertiesKey.of(key, arguments));
         return new Answer(201, null, Map.of("location", location));
     }
 
@@ -171,12 +171,12 @@ public final class BindingResources {
     }
 
     private static String encoded(String text) {
-        return escaped(text).replace("+", "%20").replace("%7E", "~");
+        return PropertiesKey.escaped(text).replace("+", "%20").replace("%7E", "~");
     }
 
     private static Map<String, @Nullable Object> document(Change.BindingAdded binding) {
         Map<String, @Nullable Object> map = definition(binding);
-        map.put("properties_key", propertiesKey(binding.key(), binding.arguments()));
+        map.put("properties_key", PropertiesKey.of(binding.key(), binding.arguments()));
         return map;
     }
 
@@ -190,23 +190,5 @@ public final class BindingResources {
         map.put("routing_key", binding.key());
         map.put("arguments", Json.of(binding.arguments()));
         return map;
-    }
-
-    /** As RabbitMQ makes it, but for the hash of the arguments, which is our own. */
-    static String propertiesKey(String key, FieldTable arguments) {
-        if (arguments.isEmpty()) {
-            return key.isEmpty() ? "~" : escaped(key);
-        }
-        CRC32C hash = new CRC32C();
-        hash.update(Json.write(new TreeMap<>(Json.of(arguments))));
-        byte[] bytes = new byte[Integer.BYTES];
-        for (int i = 0; i < bytes.length; i++) {
-            bytes[i] = (byte) (hash.getValue() >>> (8 * i));
-        }
-        return escaped(key) + "~" + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
-    }
-
-    private static String escaped(String key) {
-        return URLEncoder.encode(key, UTF_8).replace("*", "%2A");
     }
 }
