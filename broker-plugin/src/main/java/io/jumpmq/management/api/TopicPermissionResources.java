@@ -47,7 +47,8 @@ public final class TopicPermissionResources {
                     return list(call, permitted -> permitted.user.equals(user.name()) && permitted.vhost.equals(vhost));
                 })
                 .put(one, Call::requireAdministrator, this::put)
-                .delete(one, this::delete);
+                .delete(one, call -> delete(call, call.query("exchange")))
+                .delete(one + "/{exchange}", call -> delete(call, call.at("exchange")));
     }
 
     private static User user(Call call) {
@@ -122,13 +123,13 @@ public final class TopicPermissionResources {
         }
     }
 
-    /** Of one exchange if the query names it, else of all. */
-    private Answer delete(Call call) {
+    /** Deletes the permission for one exchange, or for all if it is null. */
+    private Answer delete(Call call, @Nullable String exchange) {
         User user = user(call);
         if (!user.topicPermissions().containsKey(call.at("vhost"))) {
             throw HttpError.notFound();
         }
-        call.carryOut(new Command.ClearTopicPermissions(call.at("vhost"), user.name(), call.query("exchange")));
+        call.carryOut(new Command.ClearTopicPermissions(call.at("vhost"), user.name(), exchange));
         return Answer.done();
     }
 }
