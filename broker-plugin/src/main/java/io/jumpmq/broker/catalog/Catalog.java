@@ -259,6 +259,9 @@ public final class Catalog {
         for (VirtualHost vhost : inOrder()) {
             all.add(vhost.created());
             all.add(new Change.VhostLimitsSet(vhost.name(), vhost.limits()));
+            if (vhost.isProtected()) {
+                all.add(new Change.VhostProtectionSet(vhost.name(), true));
+            }
             vhost.policies().forEach(policy -> all.add(new Change.PolicySet(vhost.name(), policy)));
             vhost.exchangesInOrder().forEach(exchange -> all.add(exchange.declared()));
             for (QueueRecord queue : vhost.queuesInOrder()) {

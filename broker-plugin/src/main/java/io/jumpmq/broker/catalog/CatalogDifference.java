@@ -172,6 +172,8 @@ final class CatalogDifference {
             return List.of("user limits", one.user());
         } else if (change instanceof Change.VhostCreated one) {
             return List.of("vhost", one.name());
+        } else if (change instanceof Change.VhostProtectionSet one) {
+            return List.of("vhost protection", one.vhost());
         } else if (change instanceof Change.PolicySet one) {
             return List.of(
                     "policy", one.vhost(), one.policy().name(), one.policy().operator());
@@ -206,6 +208,8 @@ final class CatalogDifference {
             return new Change.UserLimitsSet(one.user(), UserLimits.NONE);
         } else if (change instanceof Change.VhostCreated one) {
             return new Change.VhostDeleted(one.name());
+        } else if (change instanceof Change.VhostProtectionSet one) {
+            return new Change.VhostProtectionSet(one.vhost(), false);
         } else if (change instanceof Change.PolicySet one) {
             return new Change.PolicyDeleted(
                     one.vhost(), one.policy().name(), one.policy().operator());

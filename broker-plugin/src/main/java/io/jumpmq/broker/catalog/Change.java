@@ -231,6 +231,13 @@ public sealed interface Change {
         }
     }
 
+    record VhostProtectionSet(String vhost, boolean isProtected) implements Change {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.vhostProtectionSet(this);
+        }
+    }
+
     record VhostLimitsSet(String vhost, VhostLimits limits) implements Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -525,6 +532,8 @@ public sealed interface Change {
         R vhostCreated(VhostCreated change);
 
         R vhostDeleted(VhostDeleted change);
+
+        R vhostProtectionSet(VhostProtectionSet change);
 
         R vhostLimitsSet(VhostLimitsSet change);
 

@@ -171,6 +171,12 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
+    public Boolean vhostProtectionSet(Change.VhostProtectionSet set) {
+        vhost(set.vhost(), set).protect(set.isProtected());
+        return false;
+    }
+
+    @Override
     public Boolean vhostLimitsSet(Change.VhostLimitsSet set) {
         vhost(set.vhost(), set).limit(set.limits());
         return false;

@@ -114,6 +114,7 @@ public final class ChangeCodec {
             .add(43, Change.MemberWeightsSet.class)
             .add(44, Change.LeaderElected.class)
             .add(45, Change.NodeTagged.class)
+            .add(60, Change.VhostProtectionSet.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));
 
     private ChangeCodec() {}

@@ -228,6 +228,8 @@ public final class ClusterRecord {
             requireReplication();
         } else if (command instanceof Command.SetPolicy set) {
             PlacementTag.requireProposable(set.policy(), this);
+        } else if (command instanceof Command.SetVhostProtection) {
+            DeletionProtection.requireSupported(this);
         }
     }
 

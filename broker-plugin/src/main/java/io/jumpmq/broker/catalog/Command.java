@@ -247,6 +247,14 @@ public sealed interface Command {
         }
     }
 
+    /** Protects a virtual host from deletion, or ends the protection. */
+    record SetVhostProtection(String vhost, boolean isProtected) implements InVirtualHost {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.setVhostProtection(this);
+        }
+    }
+
     /** Bounds for a virtual host. */
     record SetVhostLimits(String vhost, VhostLimits limits) implements InVirtualHost {
         @Override
@@ -566,6 +574,8 @@ public sealed interface Command {
         R createVhost(CreateVhost command);
 
         R deleteVhost(DeleteVhost command);
+
+        R setVhostProtection(SetVhostProtection command);
 
         R setVhostLimits(SetVhostLimits command);
 

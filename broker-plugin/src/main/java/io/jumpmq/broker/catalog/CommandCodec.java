@@ -70,7 +70,8 @@ public final class CommandCodec {
             .add(41, Command.EvictQueue.class)
             .add(42, Command.TagNode.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Command.ChangeReplicas(List.of())))
-            .add(51, Command.ReportRestart.class);
+            .add(51, Command.ReportRestart.class)
+            .add(60, Command.SetVhostProtection.class);
 
     private CommandCodec() {}
 

@@ -224,6 +224,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> admitMember(Command.AdmitMember command) {
         ElasticUpgrade.requireAdmissible(command, catalog);
+        DeletionProtection.requireAdmissible(command, catalog);
         holding.requireAdmissible(command);
         PlacementTag.requireAdmissible(command, catalog);
         return lifecycle.admit(command);
@@ -270,6 +271,14 @@ final class Decisions implements Command.Visitor<List<Change>> {
     // Virtual hosts.
 
     @Override
+    public List<Change> setVhostProtection(Command.SetVhostProtection command) {
+        DeletionProtection.requireSupported(catalog.cluster());
+        return command.isProtected() == vhost(command).isProtected()
+                ? List.of()
+                : List.of(new Change.VhostProtectionSet(command.vhost(), command.isProtected()));
+    }
+
+    @Override
     public List<Change> setVhostLimits(Command.SetVhostLimits command) {
         return command.limits().equals(vhost(command).limits())
                 ? List.of()
@@ -308,6 +317,7 @@ final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> deleteVhost(Command.DeleteVhost delete) {
         VirtualHost vhost = catalog.requireVhost(delete.name());
+        DeletionProtection.requireDeletable(vhost);
         List<Change> changes = new ArrayList<>(Topology.empty(vhost));
         changes.addAll(catalog.access().forgetVhost(delete.name()));
         changes.add(new Change.VhostDeleted(delete.name()));

@@ -32,6 +32,7 @@ public final class VirtualHost {
     private final String name;
     private volatile Change.VhostCreated created;
     private volatile VhostLimits limits = VhostLimits.NONE;
+    private volatile boolean isProtected;
     private volatile String tracedBy = "";
     private final Map<String, Policy> policies = new ConcurrentSkipListMap<>();
     private final Map<String, Policy> operatorPolicies = new ConcurrentSkipListMap<>();
@@ -94,6 +95,15 @@ public final class VirtualHost {
 
     void limit(VhostLimits newLimits) {
         limits = newLimits;
+    }
+
+    /** Whether it is protected from deletion. */
+    public boolean isProtected() {
+        return isProtected;
+    }
+
+    void protect(boolean on) {
+        isProtected = on;
     }
 
     /** All policies: the users' by name, then the operators' by name, so that every node writes the same snapshot. */

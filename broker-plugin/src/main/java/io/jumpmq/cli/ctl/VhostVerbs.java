@@ -9,12 +9,20 @@ import java.util.function.Consumer;
 
 /** The verbs about virtual hosts. */
 final class VhostVerbs {
+    private static final String PROTECTION = "/deletion/protection";
+
     private VhostVerbs() {}
 
     static void addTo(Map<String, Verb> all) {
         all.put("list_vhosts", Listings.VHOSTS.verb("list_vhosts [<column>, ...]", 0));
         all.put("add_vhost", new Verb("add_vhost <vhost>", 1, 1, VhostVerbs::addVhost));
         all.put("update_vhost_metadata", new Verb("update_vhost_metadata <vhost>", 1, 1, VhostVerbs::updateMetadata));
+        all.put(
+                "enable_vhost_deletion_protection",
+                new Verb("enable_vhost_deletion_protection <vhost>", 1, 1, VhostVerbs::protect));
+        all.put(
+                "disable_vhost_deletion_protection",
+                new Verb("disable_vhost_deletion_protection <vhost>", 1, 1, VhostVerbs::unprotect));
         all.put("delete_vhost", new Verb("delete_vhost <vhost>", 1, 1, VhostVerbs::deleteVhost));
     }
 
@@ -51,6 +59,16 @@ final class VhostVerbs {
             metadata.put("default_queue_type", ctl.defaultQueueType);
         }
         return metadata;
+    }
+
+    private static void protect(CtlCommand ctl, List<String> arguments) {
+        ctl.banner("Protecting vhost \"" + arguments.get(0) + "\" from deletion ...");
+        onExisting(arguments.get(0), path -> ctl.client().post(path + PROTECTION, Map.of()));
+    }
+
+    private static void unprotect(CtlCommand ctl, List<String> arguments) {
+        ctl.banner("Removing deletion protection from vhost \"" + arguments.get(0) + "\" ...");
+        onExisting(arguments.get(0), path -> ctl.client().delete(path + PROTECTION));
     }
 
     private static void deleteVhost(CtlCommand ctl, List<String> arguments) {

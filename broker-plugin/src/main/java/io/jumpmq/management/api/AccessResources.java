@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.VhostLimits;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Answer;
@@ -66,6 +67,8 @@ public final class AccessResources {
                                                 call.visibleVhost(), statistics.connections(), SampleRanges.of(call)))))
                 .put("/vhosts/{vhost}", Call::requireAdministrator, this::putVhost)
                 .delete("/vhosts/{vhost}", this::deleteVhost)
+                .post("/vhosts/{vhost}/deletion/protection", Call::requireAdministrator, call -> protect(call, true))
+                .delete("/vhosts/{vhost}/deletion/protection", Call::requireAdministrator, call -> protect(call, false))
                 .get("/vhosts/{vhost}/permissions", call -> {
                     call.requireAdministrator();
                     String vhost = call.visibleVhost().name();
@@ -127,6 +130,7 @@ public final class AccessResources {
         map.put("tags", new TreeSet<>(vhost.tags()));
         map.put("default_queue_type", vhost.defaultQueueType().isEmpty() ? "undefined" : vhost.defaultQueueType());
         map.put("metadata", metadata(vhost));
+        map.put("protected_from_deletion", vhost.isProtected());
         map.put("tracing", vhost.isTraced());
         map.put("cluster_state", node.broker().routers().isRouter() ? Map.of() : Map.of(node.name(), "running"));
         statistics.describe(map, vhost, connections, ranges);
@@ -138,6 +142,9 @@ public final class AccessResources {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("description", vhost.description());
         map.put("tags", new TreeSet<>(vhost.tags()));
+        if (vhost.isProtected()) {
+            map.put("protected_from_deletion", true);
+        }
         if (!vhost.defaultQueueType().isEmpty()) {
             map.put("default_queue_type", vhost.defaultQueueType());
         }
@@ -174,6 +181,12 @@ public final class AccessResources {
                             ? queueType(fields)
                             : existing == null ? node.defaultQueueType() : existing.defaultQueueType()));
         }
+        if (fields.has("protected_from_deletion")) {
+            boolean on = fields.truth("protected_from_deletion", false);
+            if (on != (existing != null && existing.isProtected())) {
+                commands.add(new Command.SetVhostProtection(name, on));
+            }
+        }
         if (existing == null && call.user() instanceof User) {
             // As in RabbitMQ, the creator of a virtual host may use it. A token has only its scopes.
             commands.add(new Command.SetPermission(name, call.user().name(), Permission.ALL));
@@ -195,12 +208,18 @@ public final class AccessResources {
         return Answer.done();
     }
 
+    private static Answer protect(Call call, boolean on) {
+        call.carryOut(new Command.SetVhostProtection(call.visibleVhost().name(), on));
+        return Answer.done();
+    }
+
     private Answer deleteVhost(Call call) {
         call.requireAdministrator();
-        if (node.broker().catalog().vhost(call.at("vhost")) == null) {
-            throw HttpError.notFound();
+        VirtualHost vhost = call.visibleVhost();
+        if (vhost.isProtected()) { // The catalog refuses too, but tools expect this status.
+            throw new HttpError(412, "precondition_failed", DeletionProtection.refusal(vhost));
         }
-        call.carryOut(new Command.DeleteVhost(call.at("vhost")));
+        call.carryOut(new Command.DeleteVhost(vhost.name()));
         return Answer.done();
     }
 

@@ -210,6 +210,9 @@ final class DefinitionImport {
                 AccessResources.tags(
                         (fields.has("tags") ? fields : metadata).node().get("tags")),
                 streams ? "" : AccessResources.queueType(fields)));
+        if (fields.truth("protected_from_deletion", metadata.truth("protected_from_deletion", false))) {
+            commands.add(element.place, new Command.SetVhostProtection(element.name, true));
+        }
         if (fields.node().path("limits").isObject()
                 && !fields.node().path("limits").isEmpty()) {
             commands.add(

@@ -84,4 +84,15 @@ class ProvisioningVerbsTest {
         ctl(0, "clear_password", "certificate");
         ctl(CtlException.DATA, "authenticate_user", "certificate", "secret");
     }
+
+    @Test
+    void definitionsRestoreDeletionProtection() {
+        ctl(0, "add_vhost", "vault");
+        ctl(0, "enable_vhost_deletion_protection", "vault");
+        String definitions = api.get("definitions").text();
+        ctl(0, "disable_vhost_deletion_protection", "vault");
+        ctl(0, "delete_vhost", "vault");
+        api.post("definitions?report=true", definitions).expect(200);
+        ctl(CtlException.UNAVAILABLE, "delete_vhost", "vault");
+    }
 }
