@@ -216,6 +216,7 @@ class OldStoreTest {
     /** The nodes come back on other ports than the recorded ones, which might be in use. */
     @ParameterizedTest
     @MethodSource("clusters")
+    @Tag("slow")
     void aClusterOfAReleaseOpensWhole(String fixture, @TempDir Path folder) throws Exception {
         unpack(fixture + ".zip", folder);
         for (String node : List.of("n1", "n2", "n3")) {
@@ -308,8 +309,11 @@ class OldStoreTest {
     private static void assertHolds(String fixture, List<JumpMq> nodes, boolean takeMessages) throws Exception {
         JsonNode expected =
                 new ObjectMapper().readTree(STORES.resolve(fixture + ".json").toFile());
-        if (takeMessages && nodes.size() > 1) { // The quorum queue has three replicas by now, and any of them may lead.
-            ((ObjectNode) expected.path("catalog").path("homes")).remove("quorum");
+        if (nodes.size() > 1 && (takeMessages || hasReplicas(expected))) { // Any of a queue's three replicas may lead.
+            ((ObjectNode) expected.path("catalog").path("homes")).remove(List.of("quorum", "elastic-quorum"));
+        }
+        if (expected.path("messages").has("reminders")) {
+            awaitDueMessages(Endpoint.of(nodes.get(0)));
         }
         for (JumpMq node : nodes) {
             JsonNode catalog = Contents.catalog(Endpoint.of(node), nodes.size() > 1);
@@ -323,6 +327,19 @@ class OldStoreTest {
                     comparable(expected.path("messages"), isReplicated),
                     "messages");
         }
+    }
+
+    /** Replication came with the same release as elastic queues. */
+    private static boolean hasReplicas(JsonNode expected) {
+        return expected.path("messages").has("elastic-quorum");
+    }
+
+    /** All delayed messages but one have become due since the recording. */
+    private static void awaitDueMessages(Endpoint node) {
+        await().untilAsserted(() -> assertThat(node.get("exchanges/shop/delayed")
+                        .path("messages_delayed")
+                        .asInt())
+                .isOne());
     }
 
     /**

@@ -41,6 +41,7 @@ public final class Recorder {
     /** Creates the file when the broker is filled, then holds its deliveries until the broker ends. */
     private static void fill(Path done, List<Endpoint> nodes) throws Exception {
         Connection holding = Workload.fill(nodes);
+        Workload.delayMessages(holding.createChannel());
         CountDownLatch closed = new CountDownLatch(1);
         holding.addShutdownListener(cause -> closed.countDown());
         Files.createFile(done);

@@ -9,6 +9,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
@@ -25,6 +26,12 @@ public final class Workload {
             Map.of("hash-algorithm", "jump-back"),
             Map.of("hash-header", "key"));
     private static final int RING_QUEUES = 6;
+    private static final List<String> ELASTIC_QUEUES = List.of("elastic", "elastic-quorum");
+
+    /** Outlasts the recording, so that these messages are pending in the fixture and due when a test opens it. */
+    private static final Duration SHORT_DELAY = Duration.ofSeconds(25);
+
+    private static final Duration CENTURY = Duration.ofDays(36_500);
 
     private Workload() {}
 
@@ -40,10 +47,21 @@ public final class Workload {
         declareOtherExchanges(channel);
         publish(channel);
         acknowledgeSome(channel);
+        fillElasticQueues(channel);
         // Its confirm comes after the acknowledgements are stored.
         channel.basicPublish("", "classic", MessageProperties.PERSISTENT_TEXT_PLAIN, "last".getBytes(UTF_8));
         channel.waitForConfirmsOrDie();
         return connection;
+    }
+
+    /** Publishes six messages that are soon due, in another order than they were sent, and one that stays pending. */
+    static void delayMessages(Channel channel) throws Exception {
+        channel.confirmSelect();
+        for (int i = 0; i < 7; i++) {
+            Duration delay = i == 0 ? CENTURY : SHORT_DELAY.plusSeconds(i % 2);
+            channel.basicPublish("delayed", "due", withHeader("x-delay", delay.toMillis()), body("delayed", i));
+        }
+        channel.waitForConfirmsOrDie();
     }
 
     private static void defineAccess(Endpoint node) throws Exception {
@@ -65,9 +83,12 @@ public final class Workload {
     private static void declareQueues(List<Endpoint> nodes) throws Exception {
         Map<String, Map<String, Object>> queues = new TreeMap<>(Map.of(
                 "quorum", Map.of("x-queue-type", "quorum", "x-delivery-limit", 20),
+                "elastic", Map.of("x-elastic", true, "x-hash-header", "key"),
+                "elastic-quorum", Map.of("x-elastic", true, "x-hash-header", "key", "x-queue-type", "quorum"),
                 "priority", Map.of("x-max-priority", 5),
                 "single", Map.of("x-single-active-consumer", true, "x-message-ttl", 60_000)));
-        List.of("classic", "short", "dead", "purged", "großes").forEach(queue -> queues.put(queue, Map.of()));
+        List.of("classic", "short", "dead", "purged", "reminders", "großes")
+                .forEach(queue -> queues.put(queue, Map.of()));
         for (int i = 0; i < RING_QUEUES; i++) {
             queues.put("r" + i, Map.of());
         }
@@ -102,6 +123,8 @@ public final class Workload {
         channel.queueBind("single", "topic", "a.*.#");
         channel.queueBind("single", "headers", "", Map.of("x-match", "any", "n", 5, "s", "x"));
         channel.exchangeBind("ring", "topic", "to.ring");
+        channel.exchangeDeclare("delayed", "x-delayed-message", true, false, Map.of("x-delayed-type", "direct"));
+        channel.queueBind("reminders", "delayed", "due");
     }
 
     private static void publish(Channel channel) throws Exception {
@@ -130,6 +153,25 @@ public final class Workload {
                 }
             }
         }
+    }
+
+    /** Of each queue's messages, one is acknowledged and one stays unacknowledged. */
+    private static void fillElasticQueues(Channel channel) throws Exception {
+        for (String queue : ELASTIC_QUEUES) {
+            for (int i = 0; i < 12; i++) {
+                channel.basicPublish("", queue, withHeader("key", "key-" + i % 4), body(queue, i));
+            }
+            channel.waitForConfirmsOrDie();
+            channel.basicAck(channel.basicGet(queue, false).getEnvelope().getDeliveryTag(), false);
+            channel.basicGet(queue, false);
+        }
+    }
+
+    private static AMQP.BasicProperties withHeader(String name, Object value) {
+        return MessageProperties.MINIMAL_PERSISTENT_BASIC
+                .builder()
+                .headers(Map.of(name, value))
+                .build();
     }
 
     private static byte[] body(String prefix, int number) {
