@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Where the settings want a broker to listen.
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param host the address of all listeners, at the ports that the settings say; null: each has its own
  */
 record ListenerSettings(Settings settings, @Nullable String host) {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
     private static final String EVERYWHERE = "0.0.0.0";
 
     /**
@@ -115,7 +118,25 @@ record ListenerSettings(Settings settings, @Nullable String host) {
             throw new IllegalArgumentException(port.key() + " needs "
                     + options.certificates().key() + " and " + options.key().key());
         }
+        if (options.verifies(settings)) {
+            checkVerification(options);
+        }
         ClientCertificate clients = ClientCertificate.of(options.verifies(settings), settings.get(options.require()));
         return TlsLoader.load(settings, options.files(), options.tuning(), clients);
+    }
+
+    private void checkVerification(TlsOptions options) {
+        if (!settings.isSet(options.authorities())) {
+            throw new IllegalArgumentException(options.verify().key() + " = verify_peer needs "
+                    + options.authorities().key() + ". To trust every public CA, set it to the system's bundle, such as"
+                    + " /etc/ssl/certs/ca-certificates.crt");
+        }
+        if (!settings.isSet(options.require())) {
+            LOG.warn(
+                    "{} = verify_peer refuses clients without a certificate. Set {} = false to admit them, "
+                            + "or true to silence this warning",
+                    options.verify().key(),
+                    options.require().key());
+        }
     }
 }

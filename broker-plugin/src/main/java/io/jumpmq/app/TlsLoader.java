@@ -36,7 +36,8 @@ final class TlsLoader {
                             settings.find(files.get(2)).map(Path::of).orElse(null),
                             clients,
                             suites(settings, tuning),
-                            settings.get(tuning.depth()))
+                            settings.get(tuning.depth()),
+                            settings.get(tuning.partialChain()))
                     .load();
         } catch (FileSystemException e) {
             String keys = files.stream()

@@ -138,7 +138,8 @@ public final class ClusterOptions {
     public static final Option<String> AUTHORITIES =
             file("cacertfile", "The CA certificates used to verify other nodes, in PEM format.");
 
-    public static final TlsTuning TLS = TlsTuning.under("cluster.ssl_options");
+    /** A cluster's own CA is often an intermediate. Listing its root would admit all of that root's certificates. */
+    public static final TlsTuning TLS = TlsTuning.under("cluster.ssl_options", true);
 
     private static Option<String> file(String name, String meaning) {
         return new Option<>("cluster.ssl_options." + name, Kind.text("a file path"), null, meaning);

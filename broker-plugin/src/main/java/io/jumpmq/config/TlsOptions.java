@@ -26,7 +26,10 @@ public record TlsOptions(
         return new TlsOptions(
                 file(prefix + ".certfile", "The server certificate chain, in PEM format."),
                 file(prefix + ".keyfile", "The private key of the server certificate, in PEM format."),
-                file(prefix + ".cacertfile", "The CA certificates used to verify client certificates, in PEM format."),
+                file(
+                        prefix + ".cacertfile",
+                        "The CA certificates used to verify client certificates and to complete the server's chain, "
+                                + "in PEM format. Required with verify_peer."),
                 new Option<>(
                         prefix + ".verify",
                         Kind.choice("verify_none", VERIFY),
@@ -35,9 +38,9 @@ public record TlsOptions(
                 new Option<>(
                         prefix + ".fail_if_no_peer_cert",
                         Kind.truth(),
-                        false,
+                        true,
                         "Whether clients without a certificate are rejected. Applies only with verify_peer."),
-                TlsTuning.under(prefix));
+                TlsTuning.under(prefix, false));
     }
 
     private static Option<String> file(String key, String meaning) {

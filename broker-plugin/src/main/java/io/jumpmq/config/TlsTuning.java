@@ -8,8 +8,9 @@ public record TlsTuning(
         Option<String> password,
         Option<String> versions,
         Option<String> ciphers,
-        Option<Integer> depth) {
-    static TlsTuning under(String prefix) {
+        Option<Integer> depth,
+        Option<Boolean> partialChain) {
+    static TlsTuning under(String prefix, boolean partialChain) {
         return new TlsTuning(
                 prefix,
                 new Option<>(
@@ -31,10 +32,15 @@ public record TlsTuning(
                         prefix + ".depth",
                         Kind.wholeNumber(0, 255),
                         10,
-                        "The maximum number of intermediate certificates between a peer's certificate and a trusted CA."));
+                        "The maximum number of intermediate certificates between a peer's certificate and the root CA."),
+                new Option<>(
+                        prefix + ".partial_chain",
+                        Kind.truth(),
+                        partialChain,
+                        "Whether a certificate in cacertfile is trusted although its root CA is not in that file."));
     }
 
     List<Option<?>> all() {
-        return List.of(password, versions, ciphers, depth);
+        return List.of(password, versions, ciphers, depth, partialChain);
     }
 }

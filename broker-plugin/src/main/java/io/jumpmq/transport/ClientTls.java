@@ -6,6 +6,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.time.InstantSource;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -31,7 +32,7 @@ public final class ClientTls {
             context.init(
                     null,
                     verifies
-                            ? new TrustManager[] {new PeerVerifier(trusted, depth)}
+                            ? new TrustManager[] {PeerVerifier.of(trusted, depth, true, InstantSource.system())}
                             : InsecureTrustManagerFactory.INSTANCE.getTrustManagers(),
                     null);
             return context;

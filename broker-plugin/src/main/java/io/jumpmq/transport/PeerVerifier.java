@@ -6,29 +6,39 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.Arrays;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Java's verification of a peer's certificate chain, with a limit on the chain's depth. */
+/** Verifies a peer's certificate: Java checks its usage, algorithms and host name, and {@link Authorities} its path. */
 final class PeerVerifier extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager java;
-    private final int depth;
+    private final Authorities authorities;
+    private final InstantSource clock;
+    private final AtomicLong firstExpiryMillis = new AtomicLong(Long.MAX_VALUE);
+
+    private PeerVerifier(X509ExtendedTrustManager java, Authorities authorities, InstantSource clock) {
+        this.java = java;
+        this.authorities = authorities;
+        this.clock = clock;
+    }
 
     /**
-     * A verifier.
+     * A verifier with the rules of {@link Authorities}.
      *
-     * @param authorities null: those that Java trusts
-     * @param depth the most intermediate certificates between a peer's and a trusted one
+     * @param listed null: the CAs that Java trusts
      */
-    PeerVerifier(@Nullable List<X509Certificate> authorities, int depth) throws GeneralSecurityException, IOException {
+    static PeerVerifier of(@Nullable List<X509Certificate> listed, int depth, boolean partialChain, InstantSource clock)
+            throws GeneralSecurityException, IOException {
         TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        factory.init(authorities == null ? null : store(authorities));
-        this.java = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
-        this.depth = depth;
+        factory.init(listed == null ? null : store(listed));
+        X509ExtendedTrustManager java = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+        return new PeerVerifier(java, new Authorities(List.of(java.getAcceptedIssuers()), depth, partialChain), clock);
     }
 
     private static KeyStore store(List<X509Certificate> authorities) throws GeneralSecurityException, IOException {
@@ -40,17 +50,23 @@ final class PeerVerifier extends X509ExtendedTrustManager {
         return store;
     }
 
-    /** Counts all untrusted certificates, because Java also accepts a chain that is out of order. */
-    private void checkDepth(X509Certificate[] chain) throws CertificateException {
-        List<X509Certificate> trusted = List.of(getAcceptedIssuers());
-        long intermediates = Arrays.stream(chain)
-                .skip(1)
-                .filter(certificate -> !trusted.contains(certificate))
-                .count();
-        if (intermediates > depth) {
-            throw new CertificateException("the peer's certificate chain has " + intermediates
-                    + " intermediate certificates, but the depth setting allows " + depth);
-        }
+    Authorities authorities() {
+        return authorities;
+    }
+
+    /** Whether a path that this verifier accepted has expired since. */
+    boolean hasExpiredPeer() {
+        return clock.millis() > firstExpiryMillis.get();
+    }
+
+    /** A verifier with the same rules that has accepted no peer yet. */
+    PeerVerifier fresh() {
+        return new PeerVerifier(java, authorities, clock);
+    }
+
+    private void checkPath(X509Certificate[] chain) throws CertificateException {
+        Instant expiry = authorities.verify(List.of(chain), clock.instant());
+        firstExpiryMillis.accumulateAndGet(expiry.toEpochMilli(), Math::min);
     }
 
     @Override
@@ -61,36 +77,36 @@ final class PeerVerifier extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
         java.checkClientTrusted(chain, type, engine);
-        checkDepth(chain);
+        checkPath(chain);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
         java.checkClientTrusted(chain, type, socket);
-        checkDepth(chain);
+        checkPath(chain);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
         java.checkClientTrusted(chain, type);
-        checkDepth(chain);
+        checkPath(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
         java.checkServerTrusted(chain, type, engine);
-        checkDepth(chain);
+        checkPath(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
         java.checkServerTrusted(chain, type, socket);
-        checkDepth(chain);
+        checkPath(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
         java.checkServerTrusted(chain, type);
-        checkDepth(chain);
+        checkPath(chain);
     }
 }

@@ -10,6 +10,7 @@ import java.security.KeyStore.PrivateKeyEntry;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.KeyManager;
@@ -17,12 +18,16 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The certificate, key and CAs of a listener or of a node's links. A running broker reloads them when their files change. */
 public final class Tls {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
+
     private final TlsSettings settings;
+    private final InstantSource clock;
     private final SSLParameters parameters;
     private final SSLContext context;
     private volatile Loaded loaded;
@@ -40,22 +45,23 @@ public final class Tls {
             Chain own,
             PrivateKeyEntry identity,
             @Nullable Chain authorities,
-            SSLContext context) {
+            TlsSessions sessions) {
         Instant expiry() {
             return own.certificates.get(0).getNotAfter().toInstant();
         }
     }
 
-    private Tls(TlsSettings settings, Loaded loaded) {
+    Tls(TlsSettings settings, InstantSource clock) throws FileSystemException {
         this.settings = settings;
-        this.loaded = loaded;
+        this.clock = clock;
+        this.loaded = parse(read(settings));
         this.parameters = settings.suites().parameters();
         if (settings.clients() == ClientCertificate.REQUIRED) {
             parameters.setNeedClientAuth(true);
         } else {
             parameters.setWantClientAuth(settings.clients() == ClientCertificate.OPTIONAL);
         }
-        this.context = new ReloadingContext(() -> this.loaded.context, parameters);
+        this.context = new ReloadingContext(() -> this.loaded.sessions.context(), parameters);
     }
 
     /**
@@ -86,7 +92,7 @@ public final class Tls {
      * @throws FileSystemException naming the file that cannot be used
      */
     static Tls load(TlsSettings settings) throws FileSystemException {
-        return new Tls(settings, parse(settings, read(settings)));
+        return new Tls(settings, InstantSource.system());
     }
 
     private static List<PemFile> read(TlsSettings settings) throws FileSystemException {
@@ -98,17 +104,24 @@ public final class Tls {
     }
 
     /** The files are in the order of {@link TlsSettings#files}. */
-    private static Loaded parse(TlsSettings settings, List<PemFile> files) throws FileSystemException {
+    private Loaded parse(List<PemFile> files) throws FileSystemException {
         Chain own = chain(files.get(0));
         Chain authorities = settings.authorities() == null ? null : chain(files.get(2));
         PrivateKey key = files.get(1).privateKey(settings.password(), own);
         try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            TrustManager peers =
-                    new PeerVerifier(authorities == null ? null : authorities.certificates, settings.depth());
-            PrivateKeyEntry identity = new PrivateKeyEntry(key, own.certificates.toArray(X509Certificate[]::new));
-            context.init(keyManagers(identity), new TrustManager[] {peers}, null);
-            return new Loaded(files, own, identity, authorities, context);
+            PeerVerifier peers = PeerVerifier.of(
+                    authorities == null ? null : authorities.certificates,
+                    settings.depth(),
+                    settings.partialChain(),
+                    clock);
+            List<X509Certificate> shown = peers.authorities().complete(own.certificates, clock.instant());
+            PrivateKeyEntry identity = new PrivateKeyEntry(key, shown.toArray(X509Certificate[]::new));
+            if (authorities != null && settings.clients() != ClientCertificate.NOT_REQUESTED) {
+                for (String defect : peers.authorities().defects(clock.instant())) {
+                    LOG.warn("{}: peers of a listed CA are refused, because {}", authorities.file, defect);
+                }
+            }
+            return new Loaded(files, own, identity, authorities, new TlsSessions(keyManagers(identity), peers));
         } catch (GeneralSecurityException | IOException e) {
             throw PemFile.unusable(
                     own.file, "each certificate in the file must be followed by its issuer's: " + e.getMessage(), e);
@@ -145,7 +158,7 @@ public final class Tls {
      * @throws FileSystemException when they cannot be used; the previous ones then stay in use
      */
     void replace(List<PemFile> files, Instant now) throws FileSystemException {
-        Loaded next = parse(settings, files);
+        Loaded next = parse(files);
         if (next.expiry().isBefore(now) && loaded.expiry().isAfter(now)) {
             throw PemFile.unusable(next.own.file, "the certificate expired at " + next.expiry(), null);
         }
@@ -177,7 +190,7 @@ public final class Tls {
 
     /** The versions and cipher suites that Java's security policy enables. */
     SSLParameters permitted() {
-        SSLEngine engine = loaded.context.createSSLEngine();
+        SSLEngine engine = loaded.sessions.context().createSSLEngine();
         engine.setUseClientMode(false);
         return engine.getSSLParameters();
     }

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param password decrypts the key, if that is encrypted
  * @param authorities the CAs that peers are verified against, in PEM format; null: those that Java trusts
  * @param depth the most intermediate certificates in a peer's chain
+ * @param partialChain whether one of the authorities is trusted although its root CA is not among them
  */
 public record TlsSettings(
         Path certificates,
@@ -22,9 +23,22 @@ public record TlsSettings(
         @Nullable Path authorities,
         ClientCertificate clients,
         CipherSuites suites,
-        int depth) {
+        int depth,
+        boolean partialChain) {
     /** As in RabbitMQ. */
     static final int DEFAULT_DEPTH = 10;
+
+    /** With authorities that need no root CA, as is usual in Java. */
+    public TlsSettings(
+            Path certificates,
+            Path key,
+            String password,
+            @Nullable Path authorities,
+            ClientCertificate clients,
+            CipherSuites suites,
+            int depth) {
+        this(certificates, key, password, authorities, clients, suites, depth, true);
+    }
 
     /** Whether a server asks its clients for a certificate. */
     public enum ClientCertificate {

@@ -62,6 +62,26 @@ public record TestCertificate(Path certificate, Path key, X500Principal subject,
         return issue(authority, Instant.now(), 30, forHost(host));
     }
 
+    /** An authority below another, or a root, that expires this many days from now. */
+    public static TestCertificate authority(Path directory, String name, @Nullable TestCertificate issuer, int days)
+            throws Exception {
+        TestCertificate own = withNewKey(directory, name);
+        return own.issue(
+                issuer == null ? own : issuer,
+                Instant.now().minus(Duration.ofDays(2)),
+                days + 2,
+                Extension.create(Extension.basicConstraints, true, new BasicConstraints(true)));
+    }
+
+    /** A file with the certificates of several. */
+    public static Path bundle(Path file, TestCertificate... all) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (TestCertificate one : all) {
+            text.append(Files.readString(one.certificate));
+        }
+        return Files.writeString(file, text);
+    }
+
     private static TestCertificate withNewKey(Path directory, String name) throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(256);

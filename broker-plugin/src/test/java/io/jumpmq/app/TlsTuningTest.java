@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.config.Settings;
-import io.jumpmq.testing.Timeouts;
 import io.jumpmq.transport.Openssl;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import io.jumpmq.transport.TlsProbe;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSession;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,22 +55,12 @@ class TlsTuningTest {
         return ConfiguredBroker.builder(settings(prefix, more)).start();
     }
 
-    /** The negotiated cipher suite, or "refused". Under TLS 1.3 a client learns of a refusal only when it reads. */
+    /** The negotiated cipher suite, or "refused". */
     private static String handshake(JumpMq broker, String client, String version) throws Exception {
         int port = broker.listeners().get(0).address().getPort();
-        try (SSLSocket socket = (SSLSocket)
-                openssl.tls(client, "ca").context().getSocketFactory().createSocket("localhost", port)) {
-            socket.setSoTimeout(Timeouts.MILLIS);
-            socket.setEnabledProtocols(new String[] {version});
-            try {
-                socket.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-                return socket.getInputStream().read() < 0
-                        ? "refused"
-                        : socket.getSession().getCipherSuite();
-            } catch (IOException e) {
-                return "refused";
-            }
-        }
+        return TlsProbe.connect(openssl.tls(client, "ca").context(), port, version)
+                .map(SSLSession::getCipherSuite)
+                .orElse("refused");
     }
 
     @ParameterizedTest

@@ -1,0 +1,29 @@
+package io.jumpmq.transport;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.jumpmq.testing.Timeouts;
+import java.io.IOException;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
+
+/** Tries a local TLS listener with an HTTP request, which an AMQP listener answers with its protocol header. */
+public final class TlsProbe {
+    private TlsProbe() {}
+
+    /** Empty if either side refuses. Under TLS 1.3 a client learns of a refusal only when it reads. */
+    public static Optional<SSLSession> connect(SSLContext client, int port, String version) throws IOException {
+        try (SSLSocket socket = (SSLSocket) client.getSocketFactory().createSocket("localhost", port)) {
+            socket.setSoTimeout(Timeouts.MILLIS);
+            socket.setEnabledProtocols(new String[] {version});
+            try {
+                socket.getOutputStream().write("GET /none HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+                return socket.getInputStream().read() < 0 ? Optional.empty() : Optional.of(socket.getSession());
+            } catch (IOException e) {
+                return Optional.empty();
+            }
+        }
+    }
+}
