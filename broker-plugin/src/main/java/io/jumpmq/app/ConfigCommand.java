@@ -58,6 +58,7 @@ final class ConfigCommand implements Callable<Integer> {
         List<String> errors = run(new ConfigCheck(settings, environment), warnings);
         print("error", errors);
         print("warning", warnings);
+        print("note", settings.notes());
         print(
                 "note",
                 settings.ignored().stream().map(key -> key + " has no effect").toList());

@@ -57,7 +57,7 @@ final class AccessRestrictions {
         }
         checkCertificates("management.listener.ssl_opts.", Options.MANAGEMENT.tls());
         for (TlsOptions tls : List.of(Options.TLS_OPTIONS, Options.MANAGEMENT.tls(), Options.PROMETHEUS.tls())) {
-            if (settings.get(tls.require()) && !tls.verifies(settings)) {
+            if (settings.isSet(tls.require()) && settings.get(tls.require()) && !tls.verifies(settings)) {
                 problems.warning(tls.require().key() + " has no effect without "
                         + tls.verify().key() + " = verify_peer: clients without a certificate are accepted");
             }
@@ -79,8 +79,8 @@ final class AccessRestrictions {
         if (!settings.isSet(tls.authorities())) {
             refuse(
                     given(key -> key.startsWith(prefix + "cacerts.")),
-                    "inline CA certificates are not supported, so every public CA would be trusted. Put them in a file "
-                            + "and set " + tls.authorities().key());
+                    "inline CA certificates are not supported. Put them in a file and set "
+                            + tls.authorities().key());
         }
     }
 
@@ -117,6 +117,8 @@ final class AccessRestrictions {
                             .filter(entry -> entry.key().endsWith(".https.crl_check") && !OFF.contains(entry.value()))
                             .toList(),
                     "certificate revocation lists are not supported. Remove the setting to start without that check");
+            problems.note("A token's scope claim grants nothing if it is a map, nor does a claim with dots in its name,"
+                    + " unless " + OAuthOptions.SCOPE_CLAIMS.key() + " lists it: as scope, or like realm\\.roles");
         } else if (!oauth.isEmpty()) {
             problems.warning("The auth_oauth2 settings have no effect unless auth_backends lists oauth2, and "
                     + OAuthOptions.ID.key() + " is set");

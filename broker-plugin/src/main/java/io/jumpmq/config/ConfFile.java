@@ -52,7 +52,6 @@ final class ConfFile {
      */
     List<Path> files(Path path) {
         if (Files.isDirectory(path)) {
-            noteErlangFiles(path);
             return in(path);
         }
         Path file = Stream.of("", EXTENSION, ".config")
@@ -60,9 +59,6 @@ final class ConfFile {
                 .filter(Files::exists)
                 .findFirst()
                 .orElse(path);
-        if (!ErlangTerms.FILES.contains(String.valueOf(file.getFileName()))) {
-            noteErlangFiles(file.resolveSibling(""));
-        }
         List<Path> all = new ArrayList<>(List.of(file));
         Path more = file.resolveSibling(MORE);
         if (Files.isDirectory(more)) {
@@ -71,8 +67,9 @@ final class ConfFile {
         return all;
     }
 
-    private void noteErlangFiles(Path directory) {
-        ErlangTerms.FILES.forEach(name -> ErlangTerms.noteIgnored(directory.resolve(name), problems));
+    /** The directory in which RabbitMQ's other configuration files would be, for a path given to {@link #files}. */
+    static Path directoryOf(Path path) {
+        return Files.isDirectory(path) && !path.endsWith(MORE) ? path : path.resolveSibling("");
     }
 
     private List<Path> in(Path directory) {
@@ -98,8 +95,9 @@ final class ConfFile {
             problems.error("cannot read the configuration file " + file + ": " + TextFile.reason(e));
             return;
         }
-        if (ErlangTerms.isDocument(lines)) {
-            problems.error(file + ErlangTerms.NOT_READ);
+        if (ErlangSettings.isDocument(lines)) {
+            problems.error(file + " is in Erlang's term format: rewrite its settings as lines of key = value, or put it"
+                    + " beside the configuration file as advanced.config");
             return;
         }
         lines.forEach(line -> read(file + ":" + line.number(), line, then));

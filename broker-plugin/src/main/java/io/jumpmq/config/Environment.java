@@ -28,6 +28,7 @@ final class Environment {
             "JUMPMQ_HOME",
             "JUMPMQ_JAVA_OPTS",
             "JUMPMQ_PASSWORD",
+            "JUMPMQ_RUNTIME_DIR",
             "JUMPMQ_URI",
             "JUMPMQ_USERNAME",
             "JUMPMQ_VERSION");
@@ -46,6 +47,10 @@ final class Environment {
             "RABBITMQ_NODE_NAME", Options.NODE_NAME,
             "RABBITMQ_LOG_BASE", Options.LOG_DIRECTORY);
 
+    /** In the order in which RabbitMQ passes them to the Erlang VM. */
+    private static final List<String> ERLANG_ARGUMENTS =
+            List.of("RABBITMQ_SERVER_ERL_ARGS", "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "RABBITMQ_SERVER_START_ARGS");
+
     /** Where RabbitMQ keeps its data, the most exact last. */
     private static final String[] DATA = {"RABBITMQ_DATA_DIR", "RABBITMQ_MNESIA_BASE", "RABBITMQ_MNESIA_DIR"};
 
@@ -56,7 +61,7 @@ final class Environment {
             + "|IO_THREAD_POOL_SIZE|MAX_NUMBER_OF_(PROCESSES|ATOMS)|DISTRIBUTION_BUFFER_SIZE|SCHEDULER_BIND_TYPE"
             + "|(FORCED_)?FEATURE_FLAGS.*|MOTD_FILE|SCHEMA_DIR|GENERATED_CONFIG_DIR|QUORUM_DIR|STREAM_DIR|UPGRADE_LOG"
             + "|PRODUCT_(NAME|VERSION)|DEFAULT_ALLOC_ARGS|ALLOC_ARGS|BOOT_MODULE|SYS_PREFIX|SCRIPTS_DIR|EXT_DIR|BASE"
-            + "|SERVICENAME|CONSOLE_LOG|BUILD.*)");
+            + "|ADVANCED_CONFIG_FILE|SERVICENAME|CONSOLE_LOG|BUILD.*)");
 
     /** What would let somebody in, or keep somebody out. */
     private static final Pattern GRAVE =
@@ -73,13 +78,14 @@ final class Environment {
     }
 
     void read() {
+        ErlangSettings erlang = new ErlangSettings(settings, problems);
+        ERLANG_ARGUMENTS.forEach(name -> erlang.applyArguments(name, given(name)));
         environment.forEach((name, value) -> {
             if (name.startsWith(RABBITMQ) && !isInjected(name, value)) {
                 rabbitmq(name, value);
             }
         });
         readPlaces();
-        noteErlangTerms();
         environment.forEach((name, value) -> {
             if (name.startsWith(OURS) && !NO_SETTINGS.contains(name)) {
                 if (!isInjected(name, value)) {
@@ -182,16 +188,6 @@ final class Environment {
                     "RABBITMQ_LOGS",
                     Options.LOG_FILE.key(),
                     Path.of(logs).toAbsolutePath().toString());
-        }
-    }
-
-    private void noteErlangTerms() {
-        String advanced = given("RABBITMQ_ADVANCED_CONFIG_FILE");
-        if (!advanced.isEmpty()) {
-            ErlangTerms.noteIgnored(Path.of(advanced), problems);
-        }
-        for (String name : List.of("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "RABBITMQ_SERVER_START_ARGS")) {
-            ErlangTerms.requireInternalBackend(name, given(name), problems);
         }
     }
 

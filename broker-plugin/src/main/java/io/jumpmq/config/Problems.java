@@ -15,6 +15,7 @@ final class Problems {
     private final Map<String, List<String>> missed = new LinkedHashMap<>();
     private final List<String> warnings = new ArrayList<>();
     private final List<String> ignored = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
 
     void error(String text) {
         errors.add(text);
@@ -22,6 +23,10 @@ final class Problems {
 
     void warning(String text) {
         warnings.add(text);
+    }
+
+    void note(String text) {
+        notes.add(text);
     }
 
     /** What somebody wanted, and does not have. */
@@ -60,5 +65,9 @@ final class Problems {
 
     List<String> ignored() {
         return List.copyOf(ignored);
+    }
+
+    List<String> notes() {
+        return List.copyOf(notes);
     }
 }

@@ -13,10 +13,11 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
- * What was set, and where nothing was, what holds then. Of several sources the later ones count: file, environment, command
- * line.
+ * What was set, and where nothing was, what holds then. Of several sources the later ones count: files, advanced.config,
+ * environment, command line.
  */
 public final class Settings {
     /** Sorts 2 before 10. */
@@ -37,6 +38,7 @@ public final class Settings {
         private final Map<Option<?>, Map<String, Object>> values = new HashMap<>();
         private final Map<String, ConfFile.Entry> entries = new LinkedHashMap<>();
         private final Problems problems = new Problems();
+        private final CompanionFiles companions;
 
         /** Without an environment. */
         public Builder() {
@@ -46,6 +48,7 @@ public final class Settings {
         /** With the environment's variables, which files may name; {@link #environment} takes what they set themselves. */
         public Builder(Map<String, String> environment) {
             this.environment = Map.copyOf(environment);
+            this.companions = new CompanionFiles(new ErlangSettings(this, problems), problems);
         }
 
         /**
@@ -57,11 +60,13 @@ public final class Settings {
             for (Path file : reader.files(path)) {
                 reader.read(file, entry -> set(entry.where(), entry.key(), entry.value()));
             }
+            companions.lookIn(ConfFile.directoryOf(path));
             return this;
         }
 
         /** Takes what the environment sets: our own variables, and RabbitMQ's. */
         public Builder environment() {
+            companions.read(environment.getOrDefault(CompanionFiles.ADVANCED_VARIABLE, ""));
             new Environment(environment, this, problems).read();
             return this;
         }
@@ -87,6 +92,15 @@ public final class Settings {
                             + "; 'jumpmq config' lists all settings");
             }
             return this;
+        }
+
+        /** Forgets what earlier sources gave to this key and to those below it. */
+        void unset(String key) {
+            Predicate<String> covered = other -> other.equals(key) || other.startsWith(key + ".");
+            entries.keySet().removeIf(covered);
+            values.forEach((option, members) ->
+                    members.keySet().removeIf(name -> covered.test(option.key().replace("*", name))));
+            values.values().removeIf(Map::isEmpty);
         }
 
         private void put(String where, Option<?> option, String key, String text) {
@@ -146,6 +160,7 @@ public final class Settings {
 
         /** All that was set correctly, to look for further problems in; {@link Settings#errors} has the rest. */
         public Settings buildLeniently() {
+            companions.read("");
             Settings settings = new Settings(values, problems);
             ListenerAliases.resolve(settings)
                     .forEach((option, members) -> values.putIfAbsent(option, new LinkedHashMap<>(members)));
@@ -183,6 +198,11 @@ public final class Settings {
     /** Keys of RabbitMQ's that were given and make no difference here, each with where. */
     public List<String> ignored() {
         return problems.ignored();
+    }
+
+    /** What {@code config check} explains, although nothing is wrong. */
+    public List<String> notes() {
+        return problems.notes();
     }
 
     /** What holds, by key; of passwords only that there is one. */

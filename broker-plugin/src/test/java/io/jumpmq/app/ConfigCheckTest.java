@@ -90,4 +90,38 @@ class ConfigCheckTest {
                 .contains("a.json: invalid definitions: the file is empty", "b.json: invalid definitions: invalid JSON")
                 .contains("2 errors");
     }
+
+    @Test
+    void strictAccessRulesAreReportedWithTheSettingsThatRelaxThem() throws Exception {
+        TestCertificate root = TestCertificate.authority(folder, "root");
+        TestCertificate.bundle(
+                folder.resolve("cas.pem"),
+                TestCertificate.authority(folder, "rootless", root, 9),
+                TestCertificate.authority(folder, "expired", null, -1));
+        String settings = """
+            management.ssl.certfile = HERE/root.crt
+            management.ssl.keyfile = HERE/root.key
+            management.ssl.verify = verify_peer
+            auth_backends.1 = oauth2
+            auth_oauth2.resource_server_id = mq
+            auth_oauth2.signing_keys.default = HERE/root.crt
+            """;
+        assertThat(check(settings).out())
+                .contains("error: management.ssl.verify = verify_peer needs management.ssl.cacertfile");
+        assertThat(check(settings + "management.ssl.cacertfile = HERE/cas.pem").out())
+                .contains(
+                        "Set management.ssl.fail_if_no_peer_cert = false",
+                        "root CA of 'CN=rootless': add it, or set partial_chain = true",
+                        "'CN=expired' is valid only from",
+                        "Set auth_oauth2.require_exp = true",
+                        "auth_oauth2.additional_scopes_key lists it")
+                .endsWith("0 errors, 4 warnings\n");
+        String explicit = """
+            management.ssl.cacertfile = HERE/rootless.crt
+            management.ssl.partial_chain = true
+            management.ssl.fail_if_no_peer_cert = false
+            auth_oauth2.require_exp = false
+            """;
+        assertThat(check(settings + explicit).out()).endsWith("0 errors, 0 warnings\n");
+    }
 }

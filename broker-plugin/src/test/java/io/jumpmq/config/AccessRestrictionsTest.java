@@ -74,12 +74,11 @@ class AccessRestrictionsTest {
     }
 
     @Test
-    void accessRulesInErlangTermsStopTheStart() throws IOException {
-        Path advanced = folder.resolve("advanced.config");
-        Files.writeString(
-                advanced, "[{rabbit, [{auth_mechanisms, ['PLAIN', 'EXTERNAL']}, {loopback_users, [<<\"guest\">>]}]}].");
+    void accessRulesInAnUnreadErlangFileStopTheStart() throws IOException {
+        Path classic = folder.resolve("rabbitmq.config");
+        Files.writeString(classic, "[{rabbit, [{heartbeat, 5}, {loopback_users, [<<\"guest\">>]}]}].");
         assertThat(read("").warnings()).hasSize(1);
-        Files.writeString(advanced, """
+        Files.writeString(classic, """
                 [{rabbit, [{auth_mechanisms, ['EXTERNAL']}, {loopback_users, [<<"guest">>, <<"admin">>]},
                            {ssl_options, [{fail_if_no_peer_cert, true}]}]}].""");
         assertThatThrownBy(() -> read(""))
@@ -92,7 +91,7 @@ class AccessRestrictionsTest {
         Files.writeString(advanced, "% {auth_backends, [ldap]}\n[].");
         assertThat(read("").warnings()).isEmpty();
         Files.writeString(advanced, "[{rabbit, [{auth_backends, [ldap, rabbit_auth_backend_internal]}]}].");
-        assertThat(read("").warnings()).singleElement().asString().contains("advanced.config is in Erlang's");
+        assertThat(read("").warnings()).singleElement().asString().contains("advanced.config: auth_backends.1");
         Files.writeString(advanced, "[{rabbit, [{auth_backends,\n [{ldap, rabbit_auth_backend_internal}]}]}].");
         assertThatThrownBy(() -> read("")).hasMessageContaining("advanced.config: auth_backends");
 

@@ -25,7 +25,7 @@ class DocumentedKeysTest {
 
     /** What looks like a key: files, hosts, methods and exchanges of AMQP, fields of the API. */
     private static final Pattern OTHER = Pattern.compile(
-            ".*\\.(conf|md|json|jar|log|sum|txt|d|service|yml|example)|tls\\.(crt|key)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\..*");
+            ".*\\.(conf|config|md|json|jar|log|sum|txt|d|service|yml|example)|tls\\.(crt|key)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\..*");
 
     private static List<String> keys(String text) {
         return KEY.matcher(text)
