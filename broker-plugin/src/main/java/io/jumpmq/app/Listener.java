@@ -93,12 +93,17 @@ record Listener(
 
     /** For people. */
     String described() {
-        String scheme = tls == null ? "http://" : "https://";
+        return described(HttpPaths.DEFAULT);
+    }
+
+    String described(HttpPaths paths) {
+        String at = address.getHostString() + ":" + address.getPort();
+        String url = (tls == null ? "http://" : "https://") + at;
         return switch (service) {
-                    case AMQP -> tls == null ? "AMQP on " : "with TLS on ";
-                    case MANAGEMENT -> "management on " + scheme;
-                    case PROMETHEUS -> "metrics on " + scheme;
-                }
-                + address.getHostString() + ":" + address.getPort();
+            case AMQP -> (tls == null ? "AMQP on " : "with TLS on ") + at;
+            case MANAGEMENT -> "management on " + url + paths.management();
+            case PROMETHEUS ->
+                "metrics on " + url + (paths.metrics().equals(HttpPaths.DEFAULT.metrics()) ? "" : paths.metrics());
+        };
     }
 }

@@ -96,8 +96,10 @@ final class ServerCommand implements Callable<Integer> {
         Thread.setDefaultUncaughtExceptionHandler(ServerCommand::onDeath);
         ServerProcess process = new ServerProcess();
         JumpMq broker = null;
+        HttpPaths paths;
         try {
             Settings settings = sources.get();
+            paths = httpPaths(settings);
             RecentLog recent = new LogSettings(settings).apply();
             ContainerLimit.warnIfMissed();
             broker = role.apply(builder(settings, host, System.getenv(), Resolver.SYSTEM))
@@ -117,7 +119,7 @@ final class ServerCommand implements Callable<Integer> {
             }
         }
         List<String> listening = new ArrayList<>();
-        broker.listeners().forEach(listener -> listening.add(listener.described()));
+        broker.listeners().forEach(listener -> listening.add(listener.described(paths)));
         // One write: printf writes each part by itself, and log lines of other threads would land between them.
         System.out.print("JumpMQ is ready: " + String.join(", ", listening) + " ("
                 + (System.nanoTime() - started) / 1_000_000 + " ms)" + System.lineSeparator());
@@ -244,7 +246,7 @@ final class ServerCommand implements Callable<Integer> {
                 .cors(new Cors(
                         Set.copyOf(settings.members(Options.CORS_ORIGINS).values()),
                         settings.get(Options.CORS_MAX_AGE)))
-                .httpPaths(new HttpPaths(settings.get(Options.MANAGEMENT_PATH), settings.get(Options.PROMETHEUS_PATH)));
+                .httpPaths(httpPaths(settings));
         DefinitionFiles.of(settings).forEach(file -> builder.definitions(DefinitionFiles.read(file)));
         settings.warnings().forEach(LOG::warn);
         settings.ignored().forEach(key -> LOG.info("{} has no effect in JumpMQ and is ignored", key));
@@ -295,6 +297,10 @@ final class ServerCommand implements Callable<Integer> {
                         .filter(Map.Entry::getValue)
                         .map(Map.Entry::getKey)
                         .toArray(String[]::new);
+    }
+
+    private static HttpPaths httpPaths(Settings settings) {
+        return new HttpPaths(settings.get(Options.MANAGEMENT_PATH), settings.get(Options.PROMETHEUS_PATH));
     }
 
     private static Set<String> loopbackUsers(Settings settings) {
