@@ -14,6 +14,7 @@ import io.jumpmq.management.http.HttpThreads;
 import io.jumpmq.management.http.HttpTransfer;
 import io.jumpmq.management.http.Https;
 import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.ObjectNames;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
@@ -417,6 +418,7 @@ public final class ManagementServer implements AutoCloseable {
         PathTemplateMatch match = exchange.getAttachment(PathTemplateMatch.ATTACHMENT_KEY);
         Map<String, String> path = new LinkedHashMap<>();
         match.getParameters().forEach((name, value) -> path.put(name, decoded(value, false)));
+        ObjectNames.resolveAll(site.node.broker().catalog(), match.getMatchedTemplate(), path);
         Map<String, Deque<String>> query = new LinkedHashMap<>();
         exchange.getQueryParameters().forEach((name, values) -> {
             Deque<String> all = new ArrayDeque<>();
