@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.DeadLetter;
 import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.DropReason;
@@ -48,7 +49,9 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
         Map<String, @Nullable Object> headers = new LinkedHashMap<>();
         headers.put("exchange_name", message.exchange());
         headers.put("routing_keys", keys);
-        headers.put("properties", FieldTable.of(properties(message.header().properties())));
+        headers.put(
+                "properties",
+                FieldTable.of(properties(DeadLetter.forClients(message).header().properties())));
         headers.put("node", vhost.tracedBy());
         headers.put("vhost", vhost.name());
         headers.put("connection", connection);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.DeadLetter;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +37,7 @@ public record Move(
         return new Message(
                 exchange.name(),
                 key == null ? message.routingKey() : key.getBytes(UTF_8),
-                message.header(),
+                DeadLetter.forClients(message).header(),
                 message.body());
     }
 }

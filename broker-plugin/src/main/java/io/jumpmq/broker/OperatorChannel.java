@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.DeadLetter;
 import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.Fetched;
@@ -52,7 +53,11 @@ public final class OperatorChannel {
      *
      * @param left how many were ready behind it
      */
-    public record Got(Message message, boolean redelivered, int left) {}
+    public record Got(Message message, boolean redelivered, int left) {
+        public Got {
+            message = DeadLetter.forClients(message);
+        }
+    }
 
     /**
      * Publishes a user's message. Completed when every queue has it or has refused it: with whether there was one;

@@ -101,6 +101,11 @@ public final class PingFormat implements MessageFormat {
         }
 
         @Override
+        public MessageHeader without(String name) {
+            return this;
+        }
+
+        @Override
         public MessageHeader ofDeadLetter(Map<String, ? extends @Nullable Object> changes, long diedMillis) {
             return new PingHeader(table.with("headers", headers().with(changes)));
         }

@@ -92,6 +92,9 @@ public abstract class MessageHeader {
      */
     public abstract MessageHeader with(String name, long value);
 
+    /** The same without one header, whose name begins with {@code x-}. */
+    public abstract MessageHeader without(String name);
+
     /**
      * That of its dead letter, which does not expire; all else is as it came.
      *

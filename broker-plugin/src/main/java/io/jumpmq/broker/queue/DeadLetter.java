@@ -12,9 +12,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,21 +30,35 @@ public final class DeadLetter {
     /** The broker's own header for how many deliveries from a quorum queue had failed: AMQP 1.0 counts on from there. No client sees it. */
     public static final String FAILED_DELIVERIES = "x-death-delivery-count";
 
+    /**
+     * The broker's own header for the queues in which a message has died since it was last published or rejected. No
+     * client sees it, so a message that a client publishes again starts without it, even if it keeps {@code x-death}.
+     */
+    public static final String PATH = "x-death-path";
+
+    /** The headers that must not leave the broker. */
+    public static final List<String> INTERNAL_HEADERS = List.of(FAILED_DELIVERIES, PATH);
+
     private static final String DEATHS = "x-death";
     private static final String COUNT = "count";
     private static final String QUEUE = "queue";
     private static final String REASON = "reason";
 
     private final Message message;
-    private final DeathReason reason;
+    private final Set<String> path;
 
-    /** Its deaths, this one first: tables, and whatever a publisher wrote among them. */
-    private final List<Object> deaths;
-
-    private DeadLetter(Message message, DeathReason reason, List<Object> deaths) {
+    private DeadLetter(Message message, Set<String> path) {
         this.message = message;
-        this.reason = reason;
-        this.deaths = deaths;
+        this.path = path;
+    }
+
+    /** A message without the {@link #INTERNAL_HEADERS}. */
+    public static Message forClients(Message message) {
+        MessageHeader header = message.header();
+        for (String name : INTERNAL_HEADERS) {
+            header = header.header(name) == null ? header : header.without(name);
+        }
+        return new Message(message.exchange(), message.routingKey(), header, message.body());
     }
 
     /** Makes the dead letter of an entry, by the settings of the queue in which it died. */
@@ -90,12 +106,14 @@ public final class DeadLetter {
         }
         List<Object> deaths = add(death(dead, reason, queue, nowMillis), folded(headers.items(DEATHS)));
         changes.put(DEATHS, deaths);
+        Set<String> path = reason == DeathReason.REJECTED ? Set.of() : path(headers, queue);
+        changes.put(PATH, path.isEmpty() ? null : List.copyOf(path));
         if (routingKey != null) {
             changes.put("CC", null);
         }
         MessageHeader header = dead.header().ofDeadLetter(changes, nowMillis);
         byte[] key = routingKey == null ? dead.routingKey() : routingKey.getBytes(UTF_8);
-        return new DeadLetter(new Message(exchange, key, header, dead.body()), reason, deaths);
+        return new DeadLetter(new Message(exchange, key, header, dead.body()), path);
     }
 
     /** What is published. */
@@ -108,19 +126,14 @@ public final class DeadLetter {
      * again for ever.
      */
     public boolean closesCycle(String queue) {
-        if (reason == DeathReason.REJECTED) {
-            return false;
-        }
-        for (Object death : deaths) {
-            if (!(death instanceof FieldTable table)
-                    || DeathReason.REJECTED.text().equals(table.text(REASON))) {
-                return false;
-            }
-            if (queue.equals(table.text(QUEUE))) {
-                return true;
-            }
-        }
-        return false;
+        return path.contains(queue);
+    }
+
+    private static Set<String> path(FieldTable headers, String queue) {
+        Set<String> path = new LinkedHashSet<>();
+        headers.items(PATH).forEach(item -> path.add(String.valueOf(item.value())));
+        path.add(queue);
+        return path;
     }
 
     private static FieldTable death(Message dead, DeathReason reason, String queue, long nowMillis) {

@@ -75,6 +75,12 @@ public final class BasicFormat implements MessageFormat {
         }
 
         @Override
+        public MessageHeader without(String name) {
+            return new BasicHeader(
+                    EncodedProperties.withHeaders(encoded(), headers().without(name)));
+        }
+
+        @Override
         public MessageHeader ofDeadLetter(Map<String, ? extends @Nullable Object> changes, long diedMillis) {
             byte[] unexpiring = EncodedProperties.withoutExpiration(encoded());
             return new BasicHeader(

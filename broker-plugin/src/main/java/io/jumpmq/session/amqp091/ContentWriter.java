@@ -89,8 +89,10 @@ final class ContentWriter {
         if (headers.get("BCC") instanceof List) { // Anything else is data, such as an AMQP 1.0 application property.
             changes.put("BCC", null);
         }
-        if (headers.has(DeadLetter.FAILED_DELIVERIES)) {
-            changes.put(DeadLetter.FAILED_DELIVERIES, null);
+        for (String name : DeadLetter.INTERNAL_HEADERS) {
+            if (headers.has(name)) {
+                changes.put(name, null);
+            }
         }
         if (counts) {
             changes.put("x-delivery-count", (long) delivery.returns());

@@ -353,6 +353,11 @@ final class Amqp10Header extends MessageHeader {
     }
 
     @Override
+    public MessageHeader without(String name) {
+        return with(new MapSection(), Set.of(name), encoded()[0]);
+    }
+
+    @Override
     public MessageHeader ofDeadLetter(Map<String, ? extends @Nullable Object> changes, long diedMillis) {
         Set<String> replaced = new HashSet<>();
         Map<String, Object> added = new HashMap<>();

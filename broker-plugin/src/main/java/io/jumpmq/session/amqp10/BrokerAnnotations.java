@@ -29,8 +29,14 @@ final class BrokerAnnotations {
     static final String FAILURES_BEFORE_DEATH = DeadLetter.FAILED_DELIVERIES;
 
     /** No stored value of these reaches a consumer. */
-    static final Set<String> NAMES =
-            Set.of(EXCHANGE, ROUTING_KEY, ACQUIRED_COUNT, DELIVERY_COUNT, DURABLE_OMITTED, FAILURES_BEFORE_DEATH);
+    static final Set<String> NAMES = Set.of(
+            EXCHANGE,
+            ROUTING_KEY,
+            ACQUIRED_COUNT,
+            DELIVERY_COUNT,
+            DURABLE_OMITTED,
+            FAILURES_BEFORE_DEATH,
+            DeadLetter.PATH);
 
     private static final byte[] ONLY_DURABLE_OMITTED = withDurableOmitted(new MapSection());
 

@@ -27,7 +27,7 @@ class DeadLetterTest {
         assertThat(letter.message().exchange()).isEqualTo("dlx");
         assertThat(letter.message().routingKeyText()).isEqualTo("key");
         assertThat(letter.message().body()).isSameAs(dead.body());
-        assertThat(headers(letter))
+        assertThat(DeadLetter.forClients(letter.message()).header().headers())
                 .isEqualTo(FieldTable.of(Map.of(
                         "kept",
                         "yes",

@@ -636,10 +636,17 @@ class Amqp10FormatTest {
         Message died = basic(Map.of("x-death", List.of(death)));
         Message theirs = died.in(Amqp10Format.INSTANCE);
         assertThat(properties(theirs).headers()).isEqualTo(died.header().headers());
-        // And a queue that a message of either has been in is known again.
-        assertThat(DeadLetter.of(theirs, DeathReason.EXPIRED, "q2", "x", null, 0, NOW)
+        // A queue that a message has died in is known again in either format, until a client publishes it anew.
+        Message dead = DeadLetter.of(died, DeathReason.EXPIRED, "q", "x", null, 0, NOW)
+                .message()
+                .in(Amqp10Format.INSTANCE);
+        DeadLetter twice = DeadLetter.of(dead, DeathReason.EXPIRED, "q2", "x", null, 0, NOW);
+        assertThat(DeadLetter.of(twice.message(), DeathReason.EXPIRED, "q3", "x", null, 0, NOW)
                         .closesCycle("q"))
                 .isTrue();
+        assertThat(DeadLetter.of(DeadLetter.forClients(dead), DeathReason.EXPIRED, "q2", "x", null, 0, NOW)
+                        .closesCycle("q"))
+                .isFalse();
     }
 
     @Test
