@@ -370,7 +370,7 @@ class DiskStoreTest {
             subject.tell(unused -> subject.queue.join().pageOut(50_000));
         }
         awaitConfirmed(20_000);
-        assertThat(subject.ask(MessageQueue::heldBytes)).isLessThan(200_000);
+        assertThat(subject.ask(MessageQueue::figures).heldBytes()).isLessThan(200_000);
         assertThat(subject.ask(MessageQueue::ready)).isEqualTo(20_000);
         List<String> all = subject.take(20_000);
         assertThat(subject.store.messages().figures().messages().read())

@@ -41,7 +41,7 @@ sealed interface Backlog permits PriorityBacklog, BucketBacklog, DelayBacklog {
     /** Removes all messages; {@code held} receives those that were in memory. The caller deletes the others from the log. */
     void clear(Consumer<QueueEntry> held);
 
-    /** If more than {@code keepBytes} are in memory, pages out the messages that will leave last. */
+    /** If the footprint in memory exceeds {@code keepBytes}, pages out the messages that will leave last. */
     void pageOut(long keepBytes);
 
     /** Memory has been released: a load that was refused may be tried again. */

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class BucketBacklog implements Backlog {
     final Buckets buckets;
     final ElasticMembers members;
+    final Pager pager;
     final BucketPaging paging;
     final BucketLoads loads;
     final KeySpread keys;
@@ -21,8 +22,9 @@ final class BucketBacklog implements Backlog {
     BucketBacklog(ElasticSettings settings, QueueStorage storage, QueueOutput output) {
         this.buckets = new Buckets(settings);
         this.members = new ElasticMembers(settings, buckets, storage.log(), output);
-        this.paging = new BucketPaging(buckets, storage, total);
-        this.loads = new BucketLoads(buckets, paging, storage, output);
+        this.pager = new Pager(0, storage, total);
+        this.paging = new BucketPaging(buckets, pager);
+        this.loads = new BucketLoads(buckets, paging, pager, output);
         this.keys = new KeySpread(settings, output::report);
     }
 
@@ -43,7 +45,7 @@ final class BucketBacklog implements Backlog {
 
     @Override
     public boolean isStopped() {
-        return paging.isStopped();
+        return pager.isStopped();
     }
 
     @Override
@@ -68,7 +70,7 @@ final class BucketBacklog implements Backlog {
     public void append(QueueEntry entry) {
         BucketLine line = buckets.line(entry.bucket());
         total.add(1, entry.bodyBytes());
-        buckets.insert(line, (BucketEntry) entry);
+        paging.hold(line, (BucketEntry) entry);
         buckets.changed(line, 1);
     }
 
@@ -96,6 +98,7 @@ final class BucketBacklog implements Backlog {
 
     private BucketEntry removed(BucketLine line, BucketEntry entry) {
         total.add(-1, -entry.bodyBytes());
+        paging.release(entry);
         buckets.changed(line, -1);
         return entry;
     }
@@ -124,7 +127,7 @@ final class BucketBacklog implements Backlog {
 
     @Override
     public void resume() {
-        loads.resume();
+        pager.resume();
     }
 
     @Override

@@ -1,10 +1,8 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.elastic.BucketHeap;
-import io.jumpmq.broker.message.Message;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -12,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,10 +17,7 @@ import org.jspecify.annotations.Nullable;
  * since the last one: members with capacity, a get, and the dropping of the oldest messages.
  */
 final class BucketLoads {
-    /** The most that a load reads for one member. */
-    private static final int MAX_SHARE_BYTES = 1 << 20;
-
-    /** The most that it reads for all members. */
+    /** The most that a load reads for all members. */
     private static final int MAX_LOAD_BYTES = 4 << 20;
 
     /** The positions of one load, each line's in ascending order. */
@@ -38,7 +32,6 @@ final class BucketLoads {
         final Map<ElasticMember, Integer> starts = new LinkedHashMap<>();
 
         long[] positions = new long[64];
-        long reservedBytes;
 
         Load(long number) {
             this.number = number;
@@ -65,7 +58,7 @@ final class BucketLoads {
 
     private final Buckets buckets;
     private final BucketPaging paging;
-    private final QueueStorage storage;
+    private final Pager pager;
     private final QueueOutput output;
 
     /** The members that wait for the next load, in the order in which they asked. */
@@ -84,12 +77,11 @@ final class BucketLoads {
 
     private @Nullable Load load;
     private long loadCount;
-    private boolean awaitsMemory;
 
-    BucketLoads(Buckets buckets, BucketPaging paging, QueueStorage storage, QueueOutput output) {
+    BucketLoads(Buckets buckets, BucketPaging paging, Pager pager, QueueOutput output) {
         this.buckets = buckets;
         this.paging = paging;
-        this.storage = storage;
+        this.pager = pager;
         this.output = output;
     }
 
@@ -99,11 +91,7 @@ final class BucketLoads {
 
     /** Whether a load could start now. */
     boolean isIdle() {
-        return load == null && !awaitsMemory;
-    }
-
-    void resume() {
-        awaitsMemory = false;
+        return pager.isIdle();
     }
 
     // Asking. Nothing is loaded before start().
@@ -129,7 +117,7 @@ final class BucketLoads {
 
     /** A message was fetched or dropped. */
     void tookOldest() {
-        oldestTaken = Math.min(oldestTaken + 1, PagedSequence.MAX_LOAD_MESSAGES);
+        oldestTaken = Math.min(oldestTaken + 1, Pager.MAX_LOAD_MESSAGES);
     }
 
     boolean isAsked() {
@@ -138,16 +126,9 @@ final class BucketLoads {
 
     // Loading.
 
-    /** The expected size of a message's record. */
-    private long messageBytes() {
-        return paging.averageBytes() + Message.OVERHEAD_BYTES;
-    }
-
     /** How many messages one member may load: the members with a backlog share the memory equally. */
     private int shareMessages() {
-        long bytes = Math.min(
-                MAX_SHARE_BYTES, paging.keepBytes(output.keepBytes()) / 2 / Math.max(1, buckets.busyMembers()));
-        return (int) Math.max(1, Math.min(PagedSequence.MAX_LOAD_MESSAGES, bytes / messageBytes()));
+        return pager.messagesIn(paging.keepBytes(output.keepBytes()) / 2 / Math.max(1, buckets.busyMembers()));
     }
 
     /**
@@ -157,40 +138,28 @@ final class BucketLoads {
      */
     void start(long heldBytes) {
         Load next = new Load(loadCount++);
-        long outstandingBytes = heldBytes + paging.averageBytes();
+        long outstandingBytes = heldBytes + pager.messageBytes();
         int share = shareMessages();
-        awaitsMemory = false;
+        pager.resume();
         if (wantsOldest || fetched != null) {
             int count = Math.min(share, 1 + 2 * oldestTaken);
-            if (reserve(next, count, accumulates ? outstandingBytes : 0)) {
+            if (pager.reserve(count, accumulates ? outstandingBytes : 0)) {
                 addOldest(next, count);
             }
             wantsOldest = false;
             fetched = null;
             accumulates = true;
         }
-        long most = Math.min((long) share * waiting.size(), Math.max(1, MAX_LOAD_BYTES / messageBytes()));
-        if (most > 0 && reserve(next, most, outstandingBytes)) {
+        long most = Math.min((long) share * waiting.size(), Math.max(1, MAX_LOAD_BYTES / pager.messageBytes()));
+        if (most > 0 && pager.reserve(most, outstandingBytes)) {
             addMembers(next, share, next.size() + most);
         }
         if (next.size() == 0) {
-            storage.unreserve(next.reservedBytes);
+            pager.endLoad();
         } else {
             load = next;
-            storage.log()
-                    .load(
-                            Arrays.copyOf(next.positions, next.size()),
-                            (int) Math.min(Integer.MAX_VALUE, next.reservedBytes),
-                            0);
+            pager.load(Arrays.copyOf(next.positions, next.size()));
         }
-    }
-
-    private boolean reserve(Load next, long messages, long outstandingBytes) {
-        long bytes = Math.min(messages, paging.count()) * messageBytes();
-        boolean isGranted = storage.reserve(bytes, outstandingBytes);
-        next.reservedBytes += isGranted ? bytes : 0;
-        awaitsMemory |= !isGranted;
-        return isGranted;
     }
 
     private void addOldest(Load next, int count) {
@@ -232,27 +201,9 @@ final class BucketLoads {
     void loaded(LogListener.Loaded loaded) {
         Load asked = Objects.requireNonNull(load, "no load is in flight");
         load = null;
-        storage.unreserve(asked.reservedBytes);
-        Map<Long, LogListener.Stored> messages = new HashMap<>();
-        loaded.messages().forEach(stored -> messages.put(stored.position(), stored));
-        Map<Long, Integer> unreadable = loaded.unreadable().stream()
-                .collect(Collectors.toMap(LogListener.Unreadable::position, LogListener.Unreadable::bodyBytes));
-        int answered = messages.size() + unreadable.size();
         int reached = 0;
-        // The log reads from the front until its limit, so a position that it has passed over is not there.
-        for (int found = 0; reached < asked.size() && (found < answered || answered == 0); reached++) {
-            long position = asked.positions[reached];
-            BucketLine line = asked.lineAt.get(reached);
-            LogListener.Stored stored = messages.get(position);
-            Integer bodyBytes = stored == null ? unreadable.get(position) : null;
-            found += stored != null || bodyBytes != null ? 1 : 0;
-            if (stored != null) {
-                paging.pageIn(line, stored);
-            } else if (bodyBytes != null && loaded.stops()) {
-                paging.stopAt(line, position);
-            } else {
-                paging.skip(line, position, bodyBytes == null ? 0 : bodyBytes);
-            }
+        for (Pager.Page page : pager.pages(loaded)) {
+            paging.loaded(asked.lineAt.get(reached++), page);
         }
         asked.lines.forEach(buckets::place);
         for (Map.Entry<ElasticMember, Integer> start : asked.starts.entrySet()) {

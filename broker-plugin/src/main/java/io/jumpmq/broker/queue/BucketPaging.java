@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.message.Message;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -8,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Moves an elastic queue's ready messages out of memory and back, and accounts for those that are paged out. */
+/** Chooses the messages of an elastic queue that are paged out, and returns loaded ones to their lines. */
 final class BucketPaging {
     private static final long UNKNOWN = Long.MIN_VALUE;
 
@@ -26,9 +25,10 @@ final class BucketPaging {
             Comparator.comparingInt(Resident::depth).thenComparingLong(resident -> resident.entry.position());
 
     private final Buckets buckets;
-    private final QueueStorage storage;
-    private final Sum total;
-    private final Sum.PagedOut pagedOut = new Sum.PagedOut();
+    private final Pager pager;
+
+    /** The footprint of the ready messages in memory. */
+    private long residentBytes;
 
     /** No paged-out message expires before this. */
     private long earliestExpiryMillis = QueueEntry.NEVER;
@@ -37,26 +37,20 @@ final class BucketPaging {
     private long oldestPosition = -1;
     private long oldestExpiryMillis;
 
-    private boolean isStopped;
-
-    /** @param total of all ready messages */
-    BucketPaging(Buckets buckets, QueueStorage storage, Sum total) {
+    BucketPaging(Buckets buckets, Pager pager) {
         this.buckets = buckets;
-        this.storage = storage;
-        this.total = total;
+        this.pager = pager;
     }
 
-    int count() {
-        return pagedOut.count;
+    /** Puts a message that is in memory into its line. */
+    void hold(BucketLine line, BucketEntry entry) {
+        buckets.insert(line, entry);
+        residentBytes += entry.footprint();
     }
 
-    /** The average size of a paged-out body. */
-    long averageBytes() {
-        return pagedOut.bytes / Math.max(1, pagedOut.count);
-    }
-
-    boolean isStopped() {
-        return isStopped;
+    /** A message that was in memory has left its line. */
+    void release(BucketEntry entry) {
+        residentBytes -= entry.footprint();
     }
 
     /** When the paged-out message at this position expires at the earliest. */
@@ -65,14 +59,11 @@ final class BucketPaging {
     }
 
     /**
-     * The size of the bodies that may stay in memory. The log's index of a stalled member's backlog leaves the node almost no memory to
+     * The footprint that may stay in memory. The log's index of a stalled member's backlog leaves the node almost no memory to
      * grant, and the other members would then be served from disk. So one byte for each paged-out message is always allowed.
      */
     long keepBytes(long grantedBytes) {
-        long bytes = total.bytes - pagedOut.bytes;
-        long footprint = bytes + (long) (total.count - pagedOut.count) * Message.OVERHEAD_BYTES;
-        double bodyShare = footprint == 0 ? 1 : (double) bytes / footprint;
-        return grantedBytes == 0 ? 0 : Math.max(grantedBytes, (long) (pagedOut.count * bodyShare));
+        return grantedBytes == 0 ? 0 : Math.max(grantedBytes, pager.count());
     }
 
     // Out.
@@ -80,7 +71,7 @@ final class BucketPaging {
     /** Halves what is in memory if that exceeds {@link #keepBytes}. Members share the rest equally, as far as they need it. */
     void pageOut(long grantedBytes) {
         long keepBytes = keepBytes(grantedBytes);
-        if (total.bytes - pagedOut.bytes <= keepBytes) {
+        if (residentBytes <= keepBytes) {
             return;
         }
         List<BucketLine> lines = buckets.takeResident();
@@ -94,7 +85,7 @@ final class BucketPaging {
                 if (entry.position() > line.pagedOut.first()) {
                     leaving.add(entry);
                 } else {
-                    share.wanted += entry.bodyBytes();
+                    share.wanted += entry.footprint();
                     residents.add(new Resident(entry, residents.size() - before, share));
                 }
             });
@@ -102,7 +93,7 @@ final class BucketPaging {
         long level = level(shares, keepBytes / 2);
         residents.sort(BY_URGENCY);
         for (Resident resident : residents) {
-            resident.share.kept += resident.entry.bodyBytes();
+            resident.share.kept += resident.entry.footprint();
             if (resident.share.kept <= level) {
                 buckets.insert(buckets.line(resident.entry.bucket()), resident.entry);
             } else {
@@ -133,21 +124,19 @@ final class BucketPaging {
 
     private void pageOut(BucketEntry entry) {
         earliestExpiryMillis =
-                Math.min(pagedOut.count == 0 ? QueueEntry.NEVER : earliestExpiryMillis, entry.expiresAtMillis());
+                Math.min(pager.count() == 0 ? QueueEntry.NEVER : earliestExpiryMillis, entry.expiresAtMillis());
         if (entry.position() == buckets.byAge.firstPosition()) {
             oldestPosition = entry.position();
             oldestExpiryMillis = entry.expiresAtMillis();
         }
         buckets.line(entry.bucket()).pagedOut.add(entry.position());
-        storage.pageOut(entry, pagedOut);
+        release(entry);
+        pager.pageOut(entry);
     }
 
     /** Rebuilds the lines without reading a message. */
     void recover(LogListener.Recovered found) {
-        for (LogListener.Group group : found.ready()) {
-            total.add(group.count(), group.bytes());
-            storage.recovered(group, pagedOut);
-        }
+        found.ready().forEach(pager::recover);
         found.buckets()
                 .forEach((position, bucket) -> buckets.line(bucket).pagedOut.add(position));
         buckets.forEach(line -> {
@@ -166,43 +155,29 @@ final class BucketPaging {
         }
         BucketEntry entry = new BucketEntry(
                 stored.message(), stored.position(), stored.expiresAtMillis(), stored.stamp(), line.number);
-        storage.loaded(entry, stored, pagedOut);
+        pager.pageIn(stored, entry);
         if (entry.position() <= line.seen) {
             entry.markPossiblyAcquired();
         }
-        buckets.insert(line, entry);
-        settleAccounts();
+        hold(line, entry);
     }
 
-    /** The log cannot supply a message. Its line goes on without it. */
-    void skip(BucketLine line, long position, int bodyBytes) {
-        if (line.pagedOut.remove(position)) {
-            total.add(-1, -bodyBytes);
-            storage.unreadable(bodyBytes, pagedOut);
+    /** Takes the log's answer for one message. Without the message, its line stops there or goes on without it. */
+    void loaded(BucketLine line, Pager.Page page) {
+        if (page.stored() != null) {
+            pageIn(line, page.stored());
+        } else if (page.stops() && line.pagedOut.first() == page.position()) {
+            line.stopsAt = page.position();
+            pager.stop();
+        } else if (!page.stops() && line.pagedOut.remove(page.position())) {
+            pager.skip(page.bodyBytes());
             buckets.changed(line, -1);
-            settleAccounts();
         }
     }
 
-    /** The log cannot read a message, and its line is to stop there. */
-    void stopAt(BucketLine line, long position) {
-        if (line.pagedOut.first() == position) {
-            line.stopsAt = position;
-            isStopped = true;
-        }
-    }
-
-    /** The size of a skipped message may have been unknown. */
-    private void settleAccounts() {
-        if (pagedOut.count == 0) {
-            clear();
-        }
-    }
-
-    /** The lines have no paged-out messages any more. */
+    /** The lines have no messages any more. */
     void clear() {
-        total.add(-pagedOut.count, -pagedOut.bytes);
-        storage.dropped(pagedOut);
-        isStopped = false;
+        pager.clear();
+        residentBytes = 0;
     }
 }

@@ -101,7 +101,7 @@ final class DeadLettering {
     void send() {
         while (!waiting.isEmpty() && hasCredit()) {
             if (waiting.head() == null) {
-                waiting.load(PagedSequence.MAX_LOAD_MESSAGES, output.keepBytes(), 0);
+                waiting.load(Pager.MAX_LOAD_MESSAGES, output.keepBytes(), 0);
                 return;
             }
             send(waiting.take());

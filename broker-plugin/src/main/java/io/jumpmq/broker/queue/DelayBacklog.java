@@ -16,10 +16,6 @@ final class DelayBacklog implements Backlog {
     private static final Comparator<QueueEntry> BY_DUE_TIME =
             Comparator.comparingLong(QueueEntry::expiresAtMillis).thenComparingLong(QueueEntry::position);
 
-    /** The memory budget pages by the size of bodies, which lets millions of small messages stay. */
-    private static final int MAX_RESIDENT = 2 * PagedSequence.MAX_LOAD_MESSAGES;
-
-    private final QueueStorage storage;
     private final DelayOutput delays;
     private final Sum total;
     private final DelayPaging paging;
@@ -30,7 +26,6 @@ final class DelayBacklog implements Backlog {
     /** @param total counts its messages, and those that were taken and are still being forwarded */
     DelayBacklog(QueueStorage storage, DelayOutput delays, Sum total) {
         this.total = total;
-        this.storage = storage;
         this.delays = delays;
         this.paging = new DelayPaging(storage, total, this::keep);
     }
@@ -83,20 +78,17 @@ final class DelayBacklog implements Backlog {
     public void append(QueueEntry entry) {
         total.add(1, entry.bodyBytes());
         keep(entry);
-        if (resident.size() > MAX_RESIDENT && storage.log().loads()) {
-            pageOutLast();
-        }
     }
 
     private void keep(QueueEntry entry) {
         resident.add(entry);
-        residentBytes += entry.bodyBytes();
+        residentBytes += entry.footprint();
     }
 
     /** Takes the {@link #head}, which must be in memory, for its release. */
     QueueEntry take() {
         QueueEntry entry = Objects.requireNonNull(resident.pollFirst());
-        residentBytes -= entry.bodyBytes();
+        residentBytes -= entry.footprint();
         return entry;
     }
 
@@ -122,15 +114,11 @@ final class DelayBacklog implements Backlog {
 
     @Override
     public void pageOut(long keepBytes) {
-        while (!resident.isEmpty() && (residentBytes > keepBytes || keepBytes == 0)) {
-            pageOutLast();
+        while (residentBytes > keepBytes) {
+            QueueEntry last = Objects.requireNonNull(resident.pollLast());
+            residentBytes -= last.footprint();
+            paging.pageOut(last);
         }
-    }
-
-    private void pageOutLast() {
-        QueueEntry last = Objects.requireNonNull(resident.pollLast());
-        residentBytes -= last.bodyBytes();
-        paging.pageOut(last);
     }
 
     @Override

@@ -42,13 +42,13 @@ final class ForwardPaging {
         QueueEntry entry = message.entry();
         inFlight.remove(message);
         if (waiting.remove(message)) {
-            waitingBytes -= entry.message().footprint();
+            waitingBytes -= entry.footprint();
         }
         if (message.open == 0) {
             remove(message, storage::discard);
         } else if (message.inFlight == 0) {
             waiting.add(message);
-            waitingBytes += entry.message().footprint();
+            waitingBytes += entry.footprint();
             storage.noteMayPageOut();
         } else if (message.isCounted) {
             inFlight.add(message);

@@ -141,6 +141,6 @@ final class HeadFeed implements Feed {
 
     private void load(PagedSequence sequence, boolean accumulates) {
         long outstanding = unacked.bytes() + storage.headerBytes() + deadLetters.indexBytes() + sequence.nextBytes();
-        sequence.load(PagedSequence.MAX_LOAD_MESSAGES, ready.share(output.keepBytes()), accumulates ? outstanding : 0);
+        sequence.load(Pager.MAX_LOAD_MESSAGES, ready.share(output.keepBytes()), accumulates ? outstanding : 0);
     }
 }

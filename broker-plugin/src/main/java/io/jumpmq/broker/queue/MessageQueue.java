@@ -484,11 +484,6 @@ public final class MessageQueue {
         return unacked.count();
     }
 
-    /** The size of the bodies in memory. */
-    public long heldBytes() {
-        return statistics.heldBytes();
-    }
-
     /** The single active or the exclusive consumer, if there is one. */
     public @Nullable QueueConsumer activeConsumer() {
         return consumers.active();

@@ -16,18 +16,13 @@ import org.jspecify.annotations.Nullable;
  * memory. At most one load is in flight.
  */
 final class PagedSequence {
-    /** The most that one load reads, unless a single message is larger. */
-    private static final int MAX_LOAD_BYTES = 1 << 20;
-
-    static final int MAX_LOAD_MESSAGES = 4096;
-
     /** The ticket of the sequence of dead letters. The ticket of any other is its index in the {@link PriorityBacklog}. */
     static final int DEAD = -1;
 
     private static final long UNKNOWN = Long.MIN_VALUE;
 
-    /** A load in flight: the range that it covers, and the memory reserved for it. */
-    private record Load(long first, long last, long reservedBytes) {}
+    /** A load in flight: the range that it covers. */
+    private record Load(long first, long last) {}
 
     private final int ticket;
     private final Priorities priorities;
@@ -44,8 +39,10 @@ final class PagedSequence {
             new PriorityQueue<>(1, (left, right) -> Long.compare(left.position(), right.position()));
 
     private final PagedPositions positions = new PagedPositions();
-    private final Sum.PagedOut pagedOut = new Sum.PagedOut();
+    private final Pager pager;
     private int heldCount;
+
+    // The footprints of all messages in memory, and of the inserted ones.
     private long heldBytes;
     private long insertedBytes;
 
@@ -59,9 +56,7 @@ final class PagedSequence {
     private long pagedOutExpiresAtMillis = UNKNOWN;
 
     private @Nullable Load load;
-    private int lastLoadBytes = MAX_LOAD_BYTES;
-    private boolean awaitsMemory;
-    private boolean stopped;
+    private int lastLoadBytes = Pager.MAX_LOAD_BYTES;
 
     /** Messages up to this position may have been delivered before. */
     long seen = -1;
@@ -75,15 +70,16 @@ final class PagedSequence {
         this.priorities = priorities;
         this.storage = storage;
         this.total = total;
+        this.pager = new Pager(ticket, storage, total);
         this.exactUpTo = ticket == DEAD ? Long.MAX_VALUE : -1;
     }
 
     boolean isEmpty() {
-        return heldCount == 0 && pagedOut.count == 0;
+        return heldCount == 0 && pager.count() == 0;
     }
 
     int pagedOutCount() {
-        return pagedOut.count;
+        return pager.count();
     }
 
     // In and out.
@@ -103,13 +99,13 @@ final class PagedSequence {
 
     private void hold(QueueEntry entry) {
         inserted.add(entry);
-        insertedBytes += entry.bodyBytes();
+        insertedBytes += entry.footprint();
         countHeld(1, entry);
     }
 
     private void countHeld(int sign, QueueEntry entry) {
         heldCount += sign;
-        heldBytes += (long) sign * entry.bodyBytes();
+        heldBytes += (long) sign * entry.footprint();
     }
 
     /** The first message; null if there is none, or it is paged out. */
@@ -141,9 +137,9 @@ final class PagedSequence {
     }
 
     private QueueEntry removePagedOut(LogListener.Stored stored) {
-        QueueEntry entry = storage.loaded(stored, priorities.lowest(), pagedOut);
+        QueueEntry entry = pager.pageIn(stored, priorities.lowest());
         pagedOutExpiresAtMillis = UNKNOWN;
-        if (pagedOut.count == 0) {
+        if (pager.count() == 0) {
             positions.clear();
         }
         return entry;
@@ -154,7 +150,7 @@ final class PagedSequence {
             QueueEntry entry = entries.next();
             if (entry.position() == position) {
                 entries.remove();
-                insertedBytes -= entry.bodyBytes();
+                insertedBytes -= entry.footprint();
                 countHeld(-1, entry);
                 return entry;
             }
@@ -172,7 +168,7 @@ final class PagedSequence {
         if (entry == null) {
             entry = published.take();
         } else {
-            insertedBytes -= entry.bodyBytes();
+            insertedBytes -= entry.footprint();
         }
         countHeld(-1, entry);
         return entry;
@@ -184,7 +180,6 @@ final class PagedSequence {
             held.accept(take());
         }
         dropPagedOut();
-        stopped = false;
     }
 
     /** The head's position, or a lower bound of it while it is paged out. */
@@ -204,9 +199,7 @@ final class PagedSequence {
         if (head != null) {
             return head.expiresAtMillis();
         }
-        return pagedOut.count == 0 || load != null || awaitsMemory || stopped
-                ? QueueEntry.NEVER
-                : pagedOutExpiresAtMillis;
+        return pager.count() == 0 || !pager.isIdle() || pager.isStopped() ? QueueEntry.NEVER : pagedOutExpiresAtMillis;
     }
 
     void forEachHeld(Consumer<QueueEntry> visitor) {
@@ -223,14 +216,14 @@ final class PagedSequence {
 
     /** If more than {@code keepBytes} are in memory, pages out the messages that will leave last. */
     void pageOut(long keepBytes) {
-        if (heldBytes > keepBytes && pagedOut.count > 0) {
+        if (heldBytes > keepBytes && pager.count() > 0) {
             pageOutPublished();
         }
         if (heldBytes > keepBytes) {
             List<QueueEntry> kept = new ArrayList<>();
             for (long bytes = 0; heldCount > 0; ) {
                 QueueEntry entry = takeHeld();
-                bytes += entry.bodyBytes();
+                bytes += entry.footprint();
                 if (bytes <= keepBytes / 2) {
                     kept.add(entry);
                 } else {
@@ -246,7 +239,7 @@ final class PagedSequence {
      * and meanwhile the collector would copy them to the old generation.
      */
     void pageOutDistant() {
-        if (pagedOut.count > 0 && pagedOut.footprint() > storage.keepBytes()) {
+        if (pager.count() > 0 && pager.count() * pager.messageBytes() > storage.keepBytes()) {
             pageOutPublished();
         }
     }
@@ -268,7 +261,7 @@ final class PagedSequence {
         } else {
             positions.addToTail(entry.position());
         }
-        storage.pageOut(entry, pagedOut);
+        pager.pageOut(entry);
     }
 
     /** The log has these messages, between two positions, from before the queue began. */
@@ -279,15 +272,14 @@ final class PagedSequence {
             positions.addToTail(first);
             positions.addToTail(last);
         }
-        total.add(group.count(), group.bytes());
-        storage.recovered(group, pagedOut);
+        pager.recover(group);
     }
 
     // Loading.
 
     /** Whether it delivers nothing more, because the next message cannot be read. */
     boolean isStopped() {
-        return stopped;
+        return pager.isStopped();
     }
 
     /** Whether the head is paged out and a load is in flight. */
@@ -297,12 +289,12 @@ final class PagedSequence {
 
     /** Whether messages are paged out, and little is left in front of them. */
     boolean isRunningLow() {
-        return pagedOut.count > 0 && load == null && (head() == null || insertedBytes < lastLoadBytes / 2);
+        return pager.count() > 0 && load == null && (head() == null || insertedBytes < lastLoadBytes / 2);
     }
 
-    /** The expected size of the next paged-out body. */
+    /** The expected footprint of the next paged-out message. */
     long nextBytes() {
-        return pagedOut.bytes / Math.max(1, pagedOut.count);
+        return pager.messageBytes();
     }
 
     /**
@@ -312,32 +304,31 @@ final class PagedSequence {
      * @param outstandingBytes see {@link QueueOutput#reserve}
      */
     void load(int maxMessages, long keepBytes, long outstandingBytes) {
-        if (load != null || stopped || pagedOut.count == 0) {
+        if (load != null || pager.isStopped() || pager.count() == 0) {
             return;
         }
         long first = positions.first();
         long last = positions.endOfFirst();
-        int count = (int) Math.min(maxMessages, positions.isFirstRun() ? last - first + 1 : pagedOut.count);
-        int maxBytes = (int) Math.max(1, Math.min(MAX_LOAD_BYTES, keepBytes / 2));
-        long expectedBytes = Math.max(nextBytes(), Math.min(maxBytes, count * nextBytes()));
-        awaitsMemory = !storage.reserve(expectedBytes, outstandingBytes);
-        if (!awaitsMemory) {
-            load = new Load(first, last, expectedBytes);
-            lastLoadBytes = maxBytes;
-            storage.log().load(first, priorities, count, maxBytes, ticket);
+        long available = positions.isFirstRun() ? last - first + 1 : pager.count();
+        int count = (int) Math.min(Math.min(maxMessages, available), pager.messagesIn(keepBytes / 2));
+        pager.resume();
+        if (pager.reserve(count, outstandingBytes)) {
+            load = new Load(first, last);
+            lastLoadBytes = (int) Math.max(1, Math.min(Pager.MAX_LOAD_BYTES, keepBytes / 2));
+            pager.load(first, priorities, count, lastLoadBytes);
         }
     }
 
     /** Memory has been released: a load that was refused may be tried again. */
     void resume() {
-        awaitsMemory = false;
+        pager.resume();
     }
 
     /** Takes the log's answer. It is discarded if the sequence was purged, or earlier messages were paged out meanwhile. */
     void loaded(LogListener.Loaded loaded) {
         Load asked = Objects.requireNonNull(load, "no load is in flight");
         load = null;
-        storage.unreserve(asked.reservedBytes);
+        pager.endLoad();
         if (asked.first != positions.first()) {
             return;
         }
@@ -346,7 +337,7 @@ final class PagedSequence {
         for (LogListener.Stored stored : loaded.messages()) {
             reached = Math.max(reached, stored.position());
             if (belongs(last, stored.position(), stored.death() != null)) {
-                QueueEntry entry = storage.loaded(stored, priorities.lowest(), pagedOut);
+                QueueEntry entry = pager.pageIn(stored, priorities.lowest());
                 if (entry.position() <= seen) {
                     entry.markPossiblyAcquired();
                 }
@@ -356,20 +347,19 @@ final class PagedSequence {
         for (LogListener.Unreadable unreadable : loaded.unreadable()) {
             boolean belongs = belongs(last, unreadable.position(), unreadable.died());
             if (belongs && loaded.stops()) {
-                stopped = true;
+                pager.stop();
                 reached = Math.max(reached, unreadable.position() - 1);
                 break;
             }
             reached = Math.max(reached, unreadable.position());
             exactUpTo = Math.max(exactUpTo, Math.min(unreadable.position(), last));
             if (belongs) {
-                total.add(-1, -unreadable.bodyBytes());
-                storage.unreadable(unreadable.bodyBytes(), pagedOut);
+                pager.skip(unreadable.bodyBytes());
             }
         }
-        positions.removeUpTo(reached < 0 && !stopped ? last : Math.min(reached, last));
+        positions.removeUpTo(reached < 0 && !pager.isStopped() ? last : Math.min(reached, last));
         pagedOutExpiresAtMillis = UNKNOWN;
-        if (pagedOut.count == 0 || positions.first() == PagedPositions.NONE) {
+        if (pager.count() == 0 || positions.first() == PagedPositions.NONE) {
             dropPagedOut();
         }
     }
@@ -379,8 +369,7 @@ final class PagedSequence {
     }
 
     private void dropPagedOut() {
-        total.add(-pagedOut.count, -pagedOut.bytes);
-        storage.dropped(pagedOut);
+        pager.clear();
         positions.clear();
     }
 }

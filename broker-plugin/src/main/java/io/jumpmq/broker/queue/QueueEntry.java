@@ -128,6 +128,11 @@ public sealed class QueueEntry permits QueueEntry.Stamped, BucketEntry {
         return message.footprint() - Message.OVERHEAD_BYTES - message.bodyBytes();
     }
 
+    /** The memory that it takes until it is paged out. */
+    int footprint() {
+        return message.footprint();
+    }
+
     /** Size of the body in bytes. */
     int bodyBytes() {
         return message.bodyBytes();

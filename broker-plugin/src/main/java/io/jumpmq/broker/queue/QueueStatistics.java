@@ -66,6 +66,11 @@ public final class QueueStatistics {
         return ready.bytes() + unacked.bytes() + deadLetters.bytes() - storage.pagedOut.bytes;
     }
 
+    /** Their whole size: bodies, headers and objects. */
+    public long heldFootprint() {
+        return (long) heldMessages() * Message.OVERHEAD_BYTES + heldBytes() + storage.headerBytes();
+    }
+
     /** The size of the ready messages' bodies. */
     public long readyBytes() {
         return ready.bytes();
@@ -93,9 +98,7 @@ public final class QueueStatistics {
 
     /** All memory that the queue's messages take, with their places in the log's index and reservations for loads. */
     public long footprint() {
-        return (long) heldMessages() * Message.OVERHEAD_BYTES
-                + heldBytes()
-                + storage.headerBytes()
+        return heldFootprint()
                 + (long) storage.pagedOut.count * pagedOutBytes
                 + deadLetters.indexBytes()
                 + forwarding.indexBytes()

@@ -17,7 +17,7 @@ final class QueueStorage {
     /** In the order of their positions. */
     private final ArrayDeque<PendingConfirm> becomingDurable = new ArrayDeque<>();
 
-    /** The paged-out messages of all sequences. */
+    /** The paged-out messages of all pagers. */
     final Sum pagedOut = new Sum();
 
     /** The persistent messages, paged-out ones included. */
@@ -222,7 +222,7 @@ final class QueueStorage {
         }
     }
 
-    // Paged-out messages. Each call also updates {@code part}, the sum of one sequence.
+    // Paged-out messages. Each call also updates {@code part}, the sum of one pager.
 
     /** A message leaves memory; the log gets it if it does not have it. */
     void pageOut(QueueEntry entry, Sum.PagedOut part) {
@@ -267,14 +267,6 @@ final class QueueStorage {
     }
 
     /** A message is in memory again. */
-    QueueEntry loaded(LogListener.Stored stored, int priority, Sum.PagedOut part) {
-        QueueEntry entry =
-                QueueEntry.of(stored.message(), stored.position(), stored.expiresAtMillis(), priority, stored.stamp());
-        loaded(entry, stored, part);
-        return entry;
-    }
-
-    /** The same, with a new entry that the caller has made. */
     void loaded(QueueEntry entry, LogListener.Stored stored, Sum.PagedOut part) {
         entry.annotated = stored.annotated();
         entry.logged = true;
@@ -296,7 +288,7 @@ final class QueueStorage {
         }
     }
 
-    /** All paged-out messages of a sequence are gone. */
+    /** All paged-out messages of a pager are gone. */
     void dropped(Sum.PagedOut part) {
         persistent.add(-part.persistent.count, -part.persistent.bytes);
         part.persistent.add(-part.persistent.count, -part.persistent.bytes);

@@ -61,7 +61,7 @@ final class QueueMemory {
         boolean isAlarmed =
                 queue.takeMayPageOut() && budget.isSpent(); // The alarm has paged out only what was ready then.
         long keep = isAlarmed ? 0 : budget.keepBytes();
-        if (isAlarmed || queue.heldBytes() > keep) {
+        if (isAlarmed || queue.statistics().heldFootprint() > keep) {
             queue.pageOut(keep);
         }
         long footprint = queue.statistics().footprint();

@@ -226,7 +226,7 @@ class AtLeastOnceTest {
         assertThat(queue.queue.figures().dead()).isZero();
         assertThat(queue.queue.figures().deadBytes()).isZero();
         assertThat(queue.queue.figures().persistent()).isZero();
-        assertThat(queue.queue.heldBytes()).isZero();
+        assertThat(queue.queue.figures().heldBytes()).isZero();
         assertThat(queue.queue.statistics().footprint()).isZero();
     }
 

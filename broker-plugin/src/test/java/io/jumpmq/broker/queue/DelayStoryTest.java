@@ -84,7 +84,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
                         answer(random.nextInt(sent.size()), random.nextInt(10) > 0);
                     }
                 }
-                case 9 -> queue.pageOut(random.nextInt(30));
+                case 9 -> queue.pageOut(random.nextInt(2_000));
                 case 10 -> allow(random.nextInt(4) > 0, random.nextInt(4) > 0);
                 default -> {
                     if (random.nextInt(20) == 0) {
@@ -106,6 +106,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         for (int i = 0; i < 20_000; i++) {
             publish(1 + random.nextInt(3_000));
         }
+        queue.pageOut(1 << 20);
         assertThat(queue.figures().pagedOut()).isGreaterThan(10_000);
         drain();
     }

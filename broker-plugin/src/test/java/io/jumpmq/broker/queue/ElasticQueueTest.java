@@ -154,7 +154,7 @@ class ElasticQueueTest {
             publish(key, "a", "b", "c");
             stalledKeys.forEach(stalled -> publish(stalled, "0123456789"));
             test.queue.pageOut(test.output.keepBytes);
-            assertThat(test.queue.heldBytes()).isLessThan(2_100);
+            assertThat(test.queue.figures().heldBytes()).isLessThan(2_100);
             assertThat(consumeAll(healthy)).containsExactly("a", "b", "c");
         }
 

@@ -61,7 +61,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private MessageQueue queue;
     private Assignment assignment = Assignment.empty(model.settings.buckets());
     private long now = QueueUnderTest.START;
-    private long keepBytes = oneOf(0, 40, 400, Integer.MAX_VALUE);
+    private long keepBytes = oneOf(0, 400, 4_000, Integer.MAX_VALUE);
     private boolean hasMemory = true;
     private int lastToken;
 
@@ -327,7 +327,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private void changeMemory() {
-        keepBytes = oneOf(0, 40, 400, 4_000, Integer.MAX_VALUE);
+        keepBytes = oneOf(0, 400, 4_000, 40_000, Integer.MAX_VALUE);
         hasMemory = percent(80);
         log.maxMessages = oneOf(1, 3, Integer.MAX_VALUE);
         queue.tick(now);

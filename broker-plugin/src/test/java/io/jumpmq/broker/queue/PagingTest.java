@@ -250,7 +250,7 @@ class PagingTest {
                 }
                 case 4 -> {
                     output.keepBytes = random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(2_000);
-                    queue.pageOut(random.nextInt(60));
+                    queue.pageOut(random.nextInt(3_000));
                 }
                 case 5 -> log.answerOne();
                 case 6, 7, 8 -> {

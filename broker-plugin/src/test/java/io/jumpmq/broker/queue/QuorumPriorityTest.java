@@ -125,7 +125,7 @@ class QuorumPriorityTest {
                     test.publish(letter);
                     reference.publish(letter);
                 }
-                case 4 -> test.queue.pageOut(random.nextInt(80));
+                case 4 -> test.queue.pageOut(random.nextInt(4_000));
                 case 5 -> log.answerOne();
                 case 6, 7, 8 -> {
                     Delivery expected = reference.queue.get(false, test.now);
