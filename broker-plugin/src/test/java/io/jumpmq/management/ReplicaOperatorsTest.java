@@ -150,6 +150,22 @@ class ReplicaOperatorsTest {
         }
 
         @Test
+        void logIndexesAdvanceWithConfirmedMessages() throws Exception {
+            declare(1, "q", 3);
+            publish("q", "one");
+            Map<String, String> queue = Map.of("queue", "q");
+            double before = metric("rabbitmq_raft_commit_index", queue);
+            publish("q", "two");
+            await().untilAsserted(() -> assertThat(metric("rabbitmq_raft_commit_index", queue))
+                    .isGreaterThan(before)
+                    .isEqualTo(metric("rabbitmq_raft_last_written_index", queue))
+                    .isEqualTo(metric("rabbitmq_raft_snapshot_index", queue)));
+            assertThat(Scrape.of(NODES.get(0).prometheusPort(), "/metrics")
+                            .value("rabbitmq_raft_commit_index", Map.of()))
+                    .isGreaterThan(before);
+        }
+
+        @Test
         void aQueueThatAsksForMoreReplicasThanThereAreNodesSaysSo() throws Exception {
             declare(1, "big", 5);
             assertThat(queue("big").at("/replication/under_replicated").asBoolean())

@@ -14,6 +14,11 @@ public interface ReplicationStatus {
         }
 
         @Override
+        public Batches batches(QueueRecord queue) {
+            return Batches.NONE;
+        }
+
+        @Override
         public Totals totals() {
             return new Totals(0, 0, 0, 0, 0);
         }
@@ -48,6 +53,14 @@ public interface ReplicationStatus {
      * @param commitMicros the time that these took from the leader's write, summed
      */
     record Totals(long leaderChanges, long removals, long healedRecords, long commits, long commitMicros) {}
+
+    /** The batches of records that a leader has written: those that are safe, and those that wait for a flush. */
+    record Batches(long committed, long uncommitted) {
+        public static final Batches NONE = new Batches(0, 0);
+    }
+
+    /** A queue's batches since this node began to lead it. */
+    Batches batches(QueueRecord queue);
 
     /** The followers of a queue; empty unless this node leads it. */
     List<Follower> followers(QueueRecord queue);

@@ -228,6 +228,12 @@ final class Leadership {
         return List.of(sessions).stream().map(FollowerSession::status).toList();
     }
 
+    /** Any thread. */
+    ReplicationStatus.Batches batches() {
+        Parts started = parts;
+        return started == null ? ReplicationStatus.Batches.NONE : started.safety.batches();
+    }
+
     @Override
     public String toString() {
         return replica.toString();

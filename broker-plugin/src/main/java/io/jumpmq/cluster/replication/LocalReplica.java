@@ -177,6 +177,12 @@ final class LocalReplica implements LogListener {
         return current == null ? List.of() : current.followers();
     }
 
+    /** Any thread. */
+    ReplicationStatus.Batches batches() {
+        Leadership current = leadership;
+        return current == null ? ReplicationStatus.Batches.NONE : current.batches();
+    }
+
     @Override
     public void durable(long position) {
         Leadership current = leadership;

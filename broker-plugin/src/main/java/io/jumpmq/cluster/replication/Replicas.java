@@ -163,6 +163,12 @@ public final class Replicas implements ReplicationStatus {
     }
 
     @Override
+    public Batches batches(QueueRecord queue) {
+        LocalReplica replica = replicas.get(queue.id());
+        return replica == null ? Batches.NONE : replica.batches();
+    }
+
+    @Override
     public Totals totals() {
         return counters.totals();
     }

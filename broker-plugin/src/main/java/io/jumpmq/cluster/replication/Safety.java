@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.replication;
 
 import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.runtime.ReplicationStatus;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -145,5 +146,11 @@ final class Safety {
 
     @Nullable Mark oldestUnsafe() {
         return unsafe.peek();
+    }
+
+    /** Any thread; the numbers may be a moment old. */
+    ReplicationStatus.Batches batches() {
+        long committed = safe;
+        return new ReplicationStatus.Batches(committed, Math.max(0, lastMark - committed));
     }
 }

@@ -44,7 +44,7 @@ final class ObjectMetrics {
                     .filter(queue ->
                             vhosts.test(queue.vhost()) && node.broker().queues().runs(queue))
                     .limit(MAX_OBJECTS)
-                    .forEach(queue -> ReplicationMetrics.addTerm(families, queue));
+                    .forEach(queue -> ReplicationMetrics.addQueue(families, node, queue));
         }
         boolean connections = wanted.contains("connection_coarse_metrics") || wanted.contains("connection_metrics");
         boolean channels = wanted.contains("channel_metrics");

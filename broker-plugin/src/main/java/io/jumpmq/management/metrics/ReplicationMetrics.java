@@ -5,6 +5,7 @@ import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.runtime.ReplicationStatus;
+import io.jumpmq.broker.runtime.ReplicationStatus.Batches;
 import io.jumpmq.broker.runtime.ReplicationStatus.Follower;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
@@ -37,11 +38,16 @@ final class ReplicationMetrics {
 
     /** RabbitMQ's families for the whole node. */
     void addTotalsTo(MetricFamilies families) {
-        long epochs = queues().stream()
-                .filter(node.broker().queues()::runs)
+        ReplicationStatus status = placement.replication();
+        List<QueueRecord> led =
+                queues().stream().filter(node.broker().queues()::runs).toList();
+        long uncommitted = led.stream()
+                .mapToLong(queue -> status.batches(queue).uncommitted())
+                .sum();
+        long epochs = led.stream()
                 .mapToLong(queue -> ReplicaHealth.replicas(queue).epoch())
                 .sum();
-        families.gauge("raft_term", TERM, epochs);
+        addRaft(families, epochs, new Batches(status.totals().commits(), uncommitted));
         addLatencyTo(families);
     }
 
@@ -59,16 +65,30 @@ final class ReplicationMetrics {
                 latencySeconds);
     }
 
-    /** RabbitMQ's family for one quorum queue. */
-    static void addTerm(MetricFamilies families, QueueRecord queue) {
-        families.gauge(
-                "raft_term",
-                TERM,
+    /** RabbitMQ's families for one quorum queue. */
+    static void addQueue(MetricFamilies families, Node node, QueueRecord queue) {
+        Batches batches = node.broker().queues().placement().replication().batches(queue);
+        addRaft(
+                families,
                 ReplicaHealth.replicas(queue).epoch(),
+                batches,
                 "vhost",
                 queue.vhost(),
                 "queue",
                 queue.name());
+    }
+
+    /** Queues do not use Raft. For RabbitMQ's dashboard, an epoch counts as a term, and a batch as a log entry. */
+    private static void addRaft(MetricFamilies families, long epoch, Batches batches, String... labels) {
+        long committed = batches.committed();
+        families.gauge("raft_term", TERM, epoch, labels);
+        families.gauge(
+                "raft_last_written_index",
+                "Batches of records written as a leader",
+                committed + batches.uncommitted(),
+                labels);
+        families.gauge("raft_commit_index", "Batches that all replicas in sync have flushed", committed, labels);
+        families.gauge("raft_snapshot_index", "The commit index: no log is kept beside the store", committed, labels);
     }
 
     /** Our own families for each quorum queue with a replica here. */
