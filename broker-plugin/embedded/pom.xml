@@ -35,7 +35,6 @@
             <manifestEntries>
               <Automatic-Module-Name>io.jumpmq.embedded</Automatic-Module-Name>
               <Implementation-Version>${project.version}</Implementation-Version>
-              <Multi-Release>true</Multi-Release>
             </manifestEntries>
           </archive>
         </configuration>
@@ -56,17 +55,30 @@
               </artifactSet>
               <filters>
                 <filter>
-                  <!-- An application's tools would take these for descriptions of the application's own libraries. -->
+                  <!-- The plugin cannot relocate these, so they could hide files of the application's own libraries. -->
                   <artifact>*:*</artifact>
                   <excludes>
                     <exclude>**/module-info.class</exclude>
+                    <exclude>META-INF/*.kotlin_module</exclude>
                     <exclude>META-INF/*.properties</exclude>
                     <exclude>META-INF/INDEX.LIST</exclude>
                     <exclude>META-INF/jandex.idx</exclude>
                     <exclude>META-INF/native-image/**</exclude>
                     <exclude>META-INF/services/reactor.*</exclude>
+                    <exclude>META-INF/versions/**</exclude>
+                    <exclude>assets/**</exclude>
                     <exclude>schema/**</exclude>
                   </excludes>
+                </filter>
+                <filter>
+                  <!-- The broker needs only the gamma function. -->
+                  <artifact>org.apache.commons:commons-math3</artifact>
+                  <includes>
+                    <include>META-INF/*.txt</include>
+                    <include>org/apache/commons/math3/exception/**</include>
+                    <include>org/apache/commons/math3/special/**</include>
+                    <include>org/apache/commons/math3/util/**</include>
+                  </includes>
                 </filter>
               </filters>
               <relocations>
@@ -138,7 +150,6 @@
                   <!-- Netty derives the names of its native libraries from its package. -->
                   <pattern>META-INF/native/libnetty</pattern>
                   <shadedPattern>META-INF/native/libio_jumpmq_shaded_netty</shadedPattern>
-                  <rawString>true</rawString>
                 </relocation>
               </relocations>
               <transformers>

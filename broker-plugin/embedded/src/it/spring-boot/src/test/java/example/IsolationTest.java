@@ -21,7 +21,7 @@ class IsolationTest {
             assertThat(jar.stream().map(ZipEntry::getName))
                     .filteredOn(name -> name.matches(".*\\.class|META-INF/services/.+"))
                     .isNotEmpty()
-                    .allMatch(name -> name.matches("(META-INF/(versions/\\d+|services)/)?io.jumpmq.*"));
+                    .allMatch(name -> name.matches("(META-INF/services/)?io.jumpmq.*"));
         }
     }
 

@@ -123,6 +123,7 @@ class OrdersTest {
 
     @Test
     void theBrokerServesItsApiAndMetrics(JumpMq broker) throws Exception {
+        assertThat(get(broker.managementPort(), "/")).contains("JumpMQ");
         assertThat(get(broker.managementPort(), "/api/rings/%2F/orders")).contains("\"digest\"");
         assertThat(get(broker.prometheusPort(), "/metrics")).contains("rabbitmq_queues_created_total");
     }
