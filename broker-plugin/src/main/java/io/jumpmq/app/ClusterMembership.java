@@ -266,6 +266,11 @@ final class ClusterMembership implements Membership {
         return node.fitness();
     }
 
+    @Override
+    public void setDiskStalled(boolean isStalled) {
+        node.setDiskStalled(isStalled);
+    }
+
     private void found(DiskRaftStore raft) {
         RunningBroker.onLoop(catalogLoop, () -> {
             try {

@@ -42,6 +42,9 @@ interface Membership extends AutoCloseable {
     /** Any thread. */
     Fitness fitness();
 
+    /** Has other nodes do without this one while its disk does not respond. Any thread. */
+    default void setDiskStalled(boolean isStalled) {}
+
     /** Has other nodes take over what this one leads. */
     default void handOver() {}
 

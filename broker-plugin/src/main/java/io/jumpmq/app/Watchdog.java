@@ -57,6 +57,9 @@ final class Watchdog implements AutoCloseable {
         }
         Fitness fitness = cluster == null ? Fitness.FIT : cluster.fitness();
         String stall = store == null ? "" : store.stalls().check(PERIOD_MILLIS);
+        if (cluster != null) {
+            cluster.setDiskStalled(!stall.isEmpty());
+        }
         String fault = stall.isEmpty() ? fitness.fault() : stall;
         if (node.availability().setFault(fault) && !fault.isEmpty()) {
             LOG.warn("Out of service: {}", fault);

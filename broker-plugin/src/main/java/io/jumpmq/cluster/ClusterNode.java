@@ -305,6 +305,11 @@ public final class ClusterNode {
         return status.view().fitness();
     }
 
+    /** While its disk is stalled, this node has the cluster declare it down. Any thread. */
+    public void setDiskStalled(boolean isStalled) {
+        liveness.setDiskStalled(isStalled);
+    }
+
     private final class Incoming implements Peers.Listener {
         @Override
         public void reachabilityChanged() {

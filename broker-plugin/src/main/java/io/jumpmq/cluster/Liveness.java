@@ -24,6 +24,7 @@ final class Liveness {
     private final Peers peers;
     private final FailureDetector detector;
     private @Nullable ClusterQueues queues;
+    private volatile boolean isDiskStalled;
     private Set<NodeId> unresponsive = Set.of();
 
     /** The other end of the cut link for which the cluster has declared this node down. */
@@ -38,6 +39,15 @@ final class Liveness {
 
     void attach(ClusterQueues attached) {
         queues = attached;
+    }
+
+    /** Any thread. */
+    void setDiskStalled(boolean isStalled) {
+        isDiskStalled = isStalled;
+    }
+
+    boolean isDiskStalled() {
+        return isDiskStalled;
     }
 
     /** Whether a node is this one, or responds and has its queues within reach of this one's clients. */
@@ -62,10 +72,10 @@ final class Liveness {
                         + "' is down, and the cluster continues without this node";
     }
 
-    /** Whether this node can apply the entries that the leader sends. */
+    /** Whether this node can apply the leader's entries and act on them. */
     private boolean followsLog() {
         Engine engine = log.engine();
-        return engine != null && engine.isRunning() && !engine.lacksEntries();
+        return engine != null && engine.isRunning() && !engine.lacksEntries() && !isDiskStalled;
     }
 
     void sendHeartbeats(long spareDiskBytes) {

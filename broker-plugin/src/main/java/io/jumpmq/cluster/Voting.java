@@ -38,7 +38,7 @@ final class Voting {
         this.status = status;
     }
 
-    /** Takes the next step, if this node leads. A leader that was removed or has a full disk transfers leadership. */
+    /** Takes the next step, if this node leads. A leader that was removed or has a bad disk transfers leadership. */
     @SuppressWarnings("FutureReturnValueIgnored") // The next tick retries.
     void tick() {
         Engine engine = log.leading();
@@ -48,7 +48,8 @@ final class Voting {
             return;
         }
         boolean isRemoved = !members.contains(self);
-        Optional<NodeId> successor = isRemoved || log.isDiskFull() ? successor() : Optional.empty();
+        Optional<NodeId> successor =
+                isRemoved || log.isDiskFull() || liveness.isDiskStalled() ? successor() : Optional.empty();
         if (successor.isPresent()) {
             engine.transferTo(successor.get());
         } else if (!isRemoved) {

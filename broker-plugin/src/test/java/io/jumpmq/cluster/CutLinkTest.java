@@ -151,6 +151,21 @@ class CutLinkTest extends ReplicationScenario {
         assertThat(listsAllAsUp(node(1))).isFalse();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aNodeWithAStalledDiskLosesItsLeadsAndReportsWhy(int number) throws IOException {
+        cluster.start(3, node -> {});
+        leader = node(number);
+        queue = cluster.declare(leader, "idle", Map.of("x-queue-type", "quorum"));
+        faults.stallDisk(leader);
+        leader.clusterNode().setDiskStalled(true);
+        cluster.run(2_000);
+        assertThat(cluster.leader(queue)).isNotSameAs(leader);
+        assertThat(node(3).cluster().members().get(number - 1).alarms()).containsExactly("its disk does not respond");
+        publish(node(3), 1);
+        leader.clusterNode().setDiskStalled(false);
+    }
+
     @Test
     void theQueuesOfANodeThatIsListedAsUpAreReachable() throws IOException {
         cluster.start(3, node -> {});

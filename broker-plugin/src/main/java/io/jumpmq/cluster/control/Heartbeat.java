@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lost the nodes that the sender no longer hears
  * @param spareDiskBytes how much the sender can store before its disk alarm
- * @param followsLog false while the sender cannot apply the log, so that it would not learn that it leads a queue
+ * @param followsLog false while the sender cannot apply the log or act on it, so that it must lead no queue
  * @param leader the catalog's leader; null if the sender knows none
  */
 public record Heartbeat(
