@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cli.http.LocalLoginFiles;
+import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
 import io.jumpmq.management.Cors;
 import io.jumpmq.management.definitions.Definitions;
@@ -157,6 +158,7 @@ public final class JumpMq implements AutoCloseable {
         String nodeName = NodeName.withHost("jumpmq");
         String defaultQueueType = "";
         int defaultDeliveryLimit = -1;
+        String rabbitMqVersion = Options.DEFAULT_RABBITMQ_VERSION;
         boolean writesBehind = true;
         boolean proxyProtocol;
         final List<byte[]> definitions = new ArrayList<>();
@@ -339,6 +341,16 @@ public final class JumpMq implements AutoCloseable {
         /** What durable queues are that do not say it, in virtual hosts made from now on: {@code classic} or {@code quorum}. */
         public Builder defaultQueueType(String type) {
             defaultQueueType = type;
+            return this;
+        }
+
+        /**
+         * The RabbitMQ version that the broker reports to clients and tools; 3.10.8 by default.
+         *
+         * @throws IllegalArgumentException if it is not a version such as 4.2.0
+         */
+        public Builder rabbitMqVersion(String version) {
+            rabbitMqVersion = Options.RABBITMQ_VERSION.parse(version);
             return this;
         }
 

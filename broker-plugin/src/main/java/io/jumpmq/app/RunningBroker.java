@@ -21,6 +21,7 @@ import io.jumpmq.management.api.ReplicationLog;
 import io.jumpmq.management.metrics.AlarmLog;
 import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.NodeSettings;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.session.Connections;
@@ -362,7 +363,13 @@ final class RunningBroker implements AutoCloseable {
                 new Availability(),
                 memory,
                 settings.dataDirectory,
-                settings.defaultQueueType,
+                new NodeSettings(
+                        settings.defaultQueueType,
+                        settings.maxConnections,
+                        settings.cluster == null
+                                ? 1
+                                : settings.cluster.expectedSize().orElse(1),
+                        settings.rabbitMqVersion),
                 BasicFormat.INSTANCE,
                 plugins,
                 () -> listening.get().stream().map(Listener::managed).toList());
@@ -494,7 +501,7 @@ final class RunningBroker implements AutoCloseable {
         properties.put("cluster_name", node.clusterName());
         properties.put("node", node.name()); // RabbitMQ's client of AMQP 1.0 does not connect without.
         properties.put("product", "JumpMQ");
-        properties.put("version", Node.COMPATIBLE_VERSION);
+        properties.put("version", node.settings().rabbitMqVersion());
         properties.put("product_version", version());
         properties.put("platform", "Java " + System.getProperty("java.version"));
         properties.put("copyright", "The JumpMQ authors");

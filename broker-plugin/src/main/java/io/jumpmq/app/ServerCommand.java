@@ -232,6 +232,7 @@ final class ServerCommand implements Callable<Integer> {
                 .onStoreFailure(ServerCommand::onStoreFailure)
                 .onFatal(ServerCommand::giveUp);
         settings.find(Options.THREADS).ifPresent(builder::threads);
+        builder.rabbitMqVersion(settings.get(Options.RABBITMQ_VERSION));
         builder.defaultDeliveryLimit(settings.get(Options.DEFAULT_DELIVERY_LIMIT));
         builder.writeBehind(settings.get(Options.STORE_WRITE_BEHIND));
         builder.port(-1).proxyProtocol(settings.get(Options.PROXY_PROTOCOL));

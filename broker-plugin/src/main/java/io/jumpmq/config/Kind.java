@@ -178,6 +178,10 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
         return matching("an origin such as https://dashboard.example, or *", "\\*|https?://[^/\\s]+");
     }
 
+    static Kind<String> rabbitMqVersion() {
+        return matching("a version from 3.0.0, such as 4.2.0", "[3-9]\\.\\d{1,3}\\.\\d{1,3}");
+    }
+
     static Kind<String> rotation() {
         return matching("one of $H…, $D…, $W…, $M…, or empty", "(\\$[HDWM][0-9DHM$]*)?");
     }

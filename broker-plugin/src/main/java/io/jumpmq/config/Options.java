@@ -72,7 +72,8 @@ public final class Options {
             Kind.wholeNumber(-1, Integer.MAX_VALUE),
             -1,
             "The delivery limit of this node's quorum queues, unless an argument or a policy sets one. -1 means "
-                    + "no limit; RabbitMQ 4 uses 20. Set the same value on all nodes.");
+                    + "no limit; RabbitMQ 4 uses 20. Set the same value on all nodes. With a limit, NServiceBus "
+                    + "needs jumpmq.rabbitmq_version = 4.2.0.");
     public static final Option<Boolean> DEFAULT_TAGS = new Option<>(
             "default_user_tags.*",
             Kind.truth(),
@@ -121,6 +122,13 @@ public final class Options {
             2047,
             "The maximum number of channels per connection. 0 means the protocol's limit.");
 
+    public static final String DEFAULT_RABBITMQ_VERSION = "3.10.8";
+    public static final Option<String> RABBITMQ_VERSION = new Option<>(
+            "jumpmq.rabbitmq_version",
+            Kind.rabbitMqVersion(),
+            DEFAULT_RABBITMQ_VERSION,
+            "The RabbitMQ version that this node reports; clients and tools choose features by it. AMQP 1.0 "
+                    + "reports 4.2.0 in place of a version below 4. Set the same value on all nodes.");
     public static final Option<Integer> CONNECTION_MAX = new Option<>(
             "connection_max",
             Kind.boundOrInfinity(1, 1_000_000),
@@ -379,6 +387,7 @@ public final class Options {
                             FRAME_MAX,
                             CHANNEL_MAX,
                             CONNECTION_MAX,
+                            RABBITMQ_VERSION,
                             HANDSHAKE_TIMEOUT,
                             SEND_TIMEOUT,
                             CONSUMER_TIMEOUT,

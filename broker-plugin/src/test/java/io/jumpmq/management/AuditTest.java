@@ -23,6 +23,7 @@ import io.jumpmq.management.http.HttpThreads;
 import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.NodeSettings;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
@@ -116,7 +117,7 @@ class AuditTest {
                     new Availability(),
                     memory,
                     null,
-                    "",
+                    new NodeSettings("", 1, 1, "3.10.8"),
                     BasicFormat.INSTANCE,
                     List.of(),
                     List::of);

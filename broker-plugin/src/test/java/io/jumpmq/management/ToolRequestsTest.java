@@ -68,4 +68,42 @@ class ToolRequestsTest {
         api.delete(path + "/deletion/protection").expect(204);
         api.post("vhosts/absent/deletion/protection", "").expect(404);
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            protocol-listener/amqp10             | 200
+            protocol-listener/AMQP1.0,management | 200
+            protocol-listener/amqp,mqtt          | 503
+            below-node-connection-limit          | 200
+            reached-target-cluster-size          | 200
+            metadata-store/initialized           | 200
+            metadata-store/initialized/with-data | 200
+            """)
+    void healthChecksAnswer(String check, int status) {
+        api.get("health/checks/" + check).expect(status);
+    }
+
+    @Test
+    void detailedQueuesAreThoseOfAllVirtualHosts() {
+        assertThat(api.get("queues/detailed").json().findValuesAsText("vhost")).contains(vhost);
+    }
+
+    @Test
+    void relativeMemoryIsInPercent() {
+        String node = api.get("overview").json().path("node").asText();
+        assertThat(api.get("nodes/" + node + "/memory/relative")
+                        .json()
+                        .at("/memory/code")
+                        .asInt())
+                .isBetween(1, 99);
+    }
+
+    @Test
+    void aVirtualHostNamedDetailedKeepsItsListOfQueues() {
+        api.put("vhosts/detailed", "{}").expect(201);
+        boolean listsOthers =
+                api.get("queues/detailed").json().findValuesAsText("vhost").contains(vhost);
+        api.delete("vhosts/detailed").expect(204);
+        assertThat(listsOthers).isEqualTo(Api.isRabbitMq());
+    }
 }

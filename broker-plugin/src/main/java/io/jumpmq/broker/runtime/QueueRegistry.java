@@ -197,7 +197,8 @@ public final class QueueRegistry {
         defaultDeliveryLimit = limit < 0 ? Integer.MAX_VALUE : limit;
     }
 
-    int defaultDeliveryLimit() {
+    /** {@link Integer#MAX_VALUE}: no limit. */
+    public int defaultDeliveryLimit() {
         return defaultDeliveryLimit;
     }
 

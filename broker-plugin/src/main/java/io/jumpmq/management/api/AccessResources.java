@@ -179,7 +179,7 @@ public final class AccessResources {
                     fields.has("tags") || existing == null ? tags(fields.node().get("tags")) : existing.tags(),
                     fields.has("default_queue_type")
                             ? queueType(fields)
-                            : existing == null ? node.defaultQueueType() : existing.defaultQueueType()));
+                            : existing == null ? node.settings().defaultQueueType() : existing.defaultQueueType()));
         }
         if (fields.has("protected_from_deletion")) {
             boolean on = fields.truth("protected_from_deletion", false);

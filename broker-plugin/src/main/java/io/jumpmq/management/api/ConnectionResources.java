@@ -209,7 +209,7 @@ final class ConnectionResources {
         map.put(
                 "consumer_details",
                 found.channel.consumers().stream()
-                        .map(consumer -> consumer(new Consumer(found, consumer)))
+                        .map(consumer -> consumer(node, new Consumer(found, consumer)))
                         .toList());
         return Listing.of(call, map);
     }
@@ -234,17 +234,18 @@ final class ConnectionResources {
                         consumer.consumer.tag(),
                         consumer.channel.name(),
                         consumer.consumer.queue().name()),
-                ConnectionResources::consumer);
+                consumer -> consumer(node, consumer));
     }
 
     /** The consumers of one queue, for its page. */
-    static List<Map<String, @Nullable Object>> consumersOf(QueueRecord queue, List<ConnectionInfo> connections) {
+    static List<Map<String, @Nullable Object>> consumersOf(
+            Node node, QueueRecord queue, List<ConnectionInfo> connections) {
         List<Map<String, @Nullable Object>> all = new ArrayList<>();
         for (ConnectionInfo connection : connections) {
             for (Channel channel : channelsOf(connection)) {
                 for (ConsumerInfo consumer : channel.channel.consumers()) {
                     if (consumer.queue() == queue) {
-                        all.add(consumer(new Consumer(channel, consumer)));
+                        all.add(consumer(node, new Consumer(channel, consumer)));
                     }
                 }
             }
@@ -374,12 +375,13 @@ final class ConnectionResources {
         }
     }
 
-    private static Map<String, @Nullable Object> consumer(Consumer one) {
+    private static Map<String, @Nullable Object> consumer(Node node, Consumer one) {
         ConsumerInfo consumer = one.consumer;
         ConnectionInfo connection = one.channel.connection;
         Map<String, @Nullable Object> channel = new LinkedHashMap<>();
         channel.put("name", one.channel.name());
         channel.put("number", one.channel.channel.number());
+        channel.put("node", node.name());
         channel.put("user", connection.user());
         channel.put("connection_name", connection.name());
         channel.put("peer_host", connection.socket().peer().getAddress().getHostAddress());
@@ -397,6 +399,7 @@ final class ConnectionResources {
         map.put("ack_required", !consumer.noAck());
         map.put("exclusive", consumer.exclusive());
         map.put("prefetch_count", consumer.prefetch());
+        map.put("consumer_timeout", consumer.timeoutMillis());
         map.put("active", consumer.active());
         map.put("activity_status", consumer.active() ? "up" : "waiting");
         map.put("arguments", Json.of(consumer.arguments()));

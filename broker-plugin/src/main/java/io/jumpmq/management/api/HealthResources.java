@@ -27,9 +27,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +58,11 @@ final class HealthResources {
                         call -> node.cluster().members().size() == 1 ? singleNode() : Answer.of(ok()))
                 .check("/health/checks/is-in-service", call -> inService())
                 .check("/health/checks/ready-to-serve-clients", call -> inService())
+                .check("/health/checks/below-node-connection-limit", call -> belowConnectionLimit())
+                .check("/health/checks/reached-target-cluster-size", call -> reachedTargetSize())
+                // A node serves these routes only after it has loaded its catalog.
+                .check("/health/checks/metadata-store/initialized", call -> Answer.of(ok()))
+                .check("/health/checks/metadata-store/initialized/with-data", call -> catalogHasData())
                 .check("/health/checks/damaged-messages", call -> damagedMessages())
                 .check("/health/checks/port-listener/{port}", this::port)
                 .check("/health/checks/protocol-listener/{protocol}", this::protocol)
@@ -86,6 +92,27 @@ final class HealthResources {
     private Answer inService() {
         String whyNot = node.whyNotServing();
         return whyNot.isEmpty() ? Answer.of(ok()) : Answer.unhealthy(failed(whyNot));
+    }
+
+    private Answer belowConnectionLimit() {
+        int limit = node.settings().maxConnections();
+        return node.connections().all().size() < limit
+                ? Answer.of(ok())
+                : Answer.unhealthy(failed("the node's limit of " + limit + " connections is reached (connection_max)"));
+    }
+
+    private Answer reachedTargetSize() {
+        int members = node.cluster().members().size();
+        int target = node.settings().targetClusterSize();
+        return members >= target
+                ? Answer.of(ok())
+                : Answer.unhealthy(failed("the cluster has " + members + " of " + target + " nodes"));
+    }
+
+    private Answer catalogHasData() {
+        return node.broker().catalog().vhosts().isEmpty()
+                ? Answer.unhealthy(failed("the catalog has no virtual host"))
+                : Answer.of(ok());
     }
 
     static Answer singleNode() {
@@ -180,7 +207,7 @@ final class HealthResources {
         } catch (NumberFormatException e) {
             throw HttpError.badRequest("the port must be a number, not '" + call.at("port") + "'");
         }
-        if (listens(listener -> listener.port() == port)) {
+        if (node.listeners().get().stream().anyMatch(listener -> listener.port() == port)) {
             Map<String, Object> map = ok();
             map.put("port", port);
             return Answer.of(map);
@@ -193,31 +220,38 @@ final class HealthResources {
         return Answer.unhealthy(map);
     }
 
+    /** Checks each protocol of a comma-separated list. */
     private Answer protocol(Call call) {
-        String wanted = call.at("protocol");
-        String protocol = switch (wanted) {
-            case "amqp091", "amqp0.9.1", "amqp" -> "amqp";
-            case "amqps", "amqp091s" -> "amqp/ssl";
-            default -> wanted;
-        };
-        if (listens(listener -> listener.protocol().equals(protocol))) {
+        List<String> wanted = List.of(call.at("protocol").split(",", -1));
+        List<String> active = node.listeners().get().stream()
+                .map(Node.Listener::protocol)
+                .distinct()
+                .toList();
+        List<String> missing = wanted.stream()
+                .filter(name -> !active.contains(listenerProtocol(name)))
+                .toList();
+        if (missing.isEmpty()) {
             Map<String, Object> map = ok();
-            map.put("protocol", protocol);
+            map.put(
+                    "protocol",
+                    wanted.stream().map(HealthResources::listenerProtocol).collect(Collectors.joining(",")));
+            map.put("protocols", active);
             return Answer.of(map);
         }
         Map<String, Object> map = failed("No active listener");
-        map.put("missing", wanted);
-        map.put(
-                "protocols",
-                node.listeners().get().stream()
-                        .map(Node.Listener::protocol)
-                        .distinct()
-                        .toList());
+        map.put("missing", String.join(",", missing));
+        map.put("protocols", active);
         return Answer.unhealthy(map);
     }
 
-    private boolean listens(Predicate<Node.Listener> which) {
-        return node.listeners().get().stream().anyMatch(which);
+    private static String listenerProtocol(String alias) {
+        String name = alias.toLowerCase(Locale.ROOT);
+        return switch (name.replaceAll("[-._]", "")) {
+            case "amqp091", "amqp10" -> "amqp";
+            case "amqps", "amqp091s" -> "amqp/ssl";
+            case "http1", "http11", "httpapi", "management", "managementui", "ui" -> "http";
+            default -> name;
+        };
     }
 
     /** Declares a queue, publishes to it and fetches from it, as RabbitMQ's does; the queue stays. */

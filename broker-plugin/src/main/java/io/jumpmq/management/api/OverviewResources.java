@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Json;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.NodeStats;
@@ -13,6 +14,7 @@ import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.plugin.ExchangeType;
+import io.jumpmq.security.User;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,9 +25,6 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /overview}, {@code /nodes} and the small ones beside them. */
 final class OverviewResources {
-    /** What messages take is counted; the rest of the process is not. */
-    private static final String MEMORY_STRATEGY = "counted";
-
     private final Node node;
     private final RingDigest rings = new RingDigest();
     private final ScatterGather gathering;
@@ -43,7 +42,15 @@ final class OverviewResources {
                         gathering.withRouters().all("/overview", this::overview, Listing::ofPart, this::together))
                 .get("/nodes", gathering.all("/nodes", this::nodes, Listing::ofPart, this::withTheAbsent))
                 .get("/nodes/{name}", ofNode("/nodes/{name}", this::node))
-                .get("/nodes/{name}/memory", ofNode("/nodes/{name}/memory", call -> Map.of("memory", memory())))
+                .get(
+                        "/nodes/{name}/memory",
+                        ofNode("/nodes/{name}/memory", call -> new MemoryDocuments(node).inBytes()))
+                .get(
+                        "/nodes/{name}/memory/relative",
+                        ofNode("/nodes/{name}/memory/relative", call -> new MemoryDocuments(node).inPercent()))
+                .get(
+                        "/version",
+                        call -> Answer.of(TextNode.valueOf(node.settings().rabbitMqVersion())))
                 .get("/nodes/{name}/plugins", ofNode("/nodes/{name}/plugins", call -> PluginDocuments.all(node)))
                 .get("/whoami", OverviewResources::whoami)
                 .get("/cluster-name", call -> Answer.of(Map.of("name", node.clusterName())))
@@ -61,7 +68,12 @@ final class OverviewResources {
 
     static Answer whoami(Call call) {
         return Answer.of(Map.of(
-                "name", call.user().name(), "tags", new TreeSet<>(call.user().tags())));
+                "name",
+                call.user().name(),
+                "tags",
+                new TreeSet<>(call.user().tags()),
+                "is_internal_user",
+                call.user() instanceof User));
     }
 
     /** What monitors may know of the node that the path names. */
@@ -140,7 +152,7 @@ final class OverviewResources {
 
     private Answer overview(Call call) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("management_version", Node.COMPATIBLE_VERSION);
+        map.put("management_version", node.settings().rabbitMqVersion());
         map.put("rates_mode", "basic");
         map.put(
                 "sample_retention_policies",
@@ -148,10 +160,12 @@ final class OverviewResources {
         map.put("exchange_types", exchangeTypes());
         map.put("product_name", "JumpMQ");
         map.put("product_version", node.version());
-        map.put("rabbitmq_version", Node.COMPATIBLE_VERSION);
+        addVersions(map);
         map.put("cluster_name", node.clusterName());
-        map.put("erlang_version", "none");
-        map.put("erlang_full_version", "none: Java " + System.getProperty("java.version"));
+        map.put("cluster_tags", clusterTags());
+        String queueType = node.settings().defaultQueueType();
+        map.put("default_queue_type", queueType.isEmpty() ? "classic" : queueType);
+        map.put("is_op_policy_updating_enabled", true);
         map.put("disable_stats", false);
         map.put("enable_queue_totals", true);
         map.put("message_stats", statistics.describeNode(call));
@@ -167,6 +181,16 @@ final class OverviewResources {
             map.put("contexts", contexts());
         }
         return Listing.of(call, map);
+    }
+
+    private void addVersions(Map<String, @Nullable Object> map) {
+        map.put("rabbitmq_version", node.settings().rabbitMqVersion());
+        map.put("erlang_version", "none");
+        map.put("erlang_full_version", "none: Java " + System.getProperty("java.version"));
+    }
+
+    private Object clusterTags() {
+        return Json.node(node.broker().catalog().globalParameters().getOrDefault("cluster_tags", "{}"));
     }
 
     private Map<String, Long> drops() {
@@ -233,6 +257,7 @@ final class OverviewResources {
                     map.put("protocol", listener.protocol());
                     map.put("ip_address", listener.host());
                     map.put("port", listener.port());
+                    map.put("tls", listener.isTls());
                     map.put("socket_opts", Map.of("backlog", 1024, "nodelay", true, "ssl", listener.isTls()));
                     return map;
                 })
@@ -277,6 +302,7 @@ final class OverviewResources {
         map.put("name", node.name());
         map.put("type", node.dataDirectory() == null ? "ram" : "disc");
         map.put("running", true);
+        addVersions(map);
         map.put("being_drained", node.availability().isDrained());
         map.put("os_pid", Long.toString(ProcessHandle.current().pid()));
         map.put("uptime", node.uptimeMillis());
@@ -287,7 +313,7 @@ final class OverviewResources {
         map.put("cluster", ClusterDocuments.self(node.cluster()));
         map.put("rings", rings.of(node.broker().catalog()));
         statistics.describeFigures(map, call);
-        map.put("mem_calculation_strategy", MEMORY_STRATEGY);
+        map.put("mem_calculation_strategy", MemoryDocuments.STRATEGY);
         map.put("mem_limit", node.memory().limitBytes());
         map.put("mem_alarm", node.memory().isSpent());
         map.put("disk_free_limit", node.broker().store().diskLimitBytes());
@@ -329,29 +355,6 @@ final class OverviewResources {
             all.add(Map.of("name", plugin.name(), "description", description, "version", plugin.version()));
         }
         return all;
-    }
-
-    private Map<String, Object> memory() {
-        Runtime runtime = Runtime.getRuntime();
-        Map<String, Object> map = new LinkedHashMap<>();
-        long connections = node.memory().connections().heldBytes();
-        map.put("messages", node.memory().heldBytes() - connections);
-        map.put("connections", connections);
-        map.put("counted", node.memory().heldBytes());
-        map.put("counted_limit", node.memory().limitBytes());
-        map.put("connections_limit", node.memory().connections().limitBytes());
-        map.put("heap_used", runtime.totalMemory() - runtime.freeMemory());
-        map.put(
-                "total",
-                Map.of(
-                        "rss",
-                        ProcessStats.now().residentBytes(),
-                        "allocated",
-                        runtime.totalMemory(),
-                        "limit",
-                        runtime.maxMemory()));
-        map.put("strategy", MEMORY_STRATEGY);
-        return map;
     }
 
     private List<Map<String, Object>> loginAttempts() {

@@ -123,7 +123,8 @@ final class QueueDocuments {
 
     private Answer consumersHere(Call call) {
         QueueRecord queue = call.visibleVhost().queue(call.at("name"));
-        return Answer.of(queue == null ? List.of() : ConnectionResources.consumersOf(queue, statistics.connections()));
+        return Answer.of(
+                queue == null ? List.of() : ConnectionResources.consumersOf(node, queue, statistics.connections()));
     }
 
     private Map<String, @Nullable Object> document(
@@ -149,6 +150,9 @@ final class QueueDocuments {
         map.put("exclusive_consumer_tag", null);
         map.put("single_active_consumer_tag", queue.settings().singleActiveConsumer() ? figures.activeTag() : null);
         Documents.policies(map, queue.policy());
+        if (queue.settings().quorum()) {
+            addDeliveryLimit(map, queue);
+        }
         map.put("memory", figures.heldBytes() + (long) held(figures) * Message.OVERHEAD_BYTES);
         map.put("message_bytes", figures.readyBytes() + figures.unacknowledgedBytes() + figures.deadBytes());
         if (queue.settings().quorum() || figures.dead() > 0) {
@@ -169,6 +173,16 @@ final class QueueDocuments {
         map.put("messages_persistent", figures.persistent());
         statistics.describe(map, queue, figures, ranges);
         return map;
+    }
+
+    private void addDeliveryLimit(Map<String, @Nullable Object> map, QueueRecord queue) {
+        int limit =
+                queue.settings().deliveryLimit().orElse(node.broker().queues().defaultDeliveryLimit());
+        if (limit < Integer.MAX_VALUE) {
+            map.put("delivery_limit", limit);
+        } else if (!node.settings().reportsRabbitMq3()) { // NServiceBus refuses a version 3 that reports this.
+            map.put("delivery_limit", "unlimited");
+        }
     }
 
     private static int held(QueueFigures figures) {

@@ -60,6 +60,7 @@ final class QueueResources {
 
     void addTo(Routes routes) {
         routes.get("/queues", call -> list(call, call.visibleVhosts()))
+                .get("/queues/detailed", this::listDetailed)
                 .get("/queues/{vhost}", call -> list(call, List.of(call.visibleVhost())))
                 .get("/queues/{vhost}/{name}", this::one)
                 .put(
@@ -80,6 +81,14 @@ final class QueueResources {
                         "/queues/{vhost}/{name}/actions",
                         call -> queue(call, call.vhost(), Operation.CONFIGURE),
                         QueueResources::act);
+    }
+
+    /** Every list has all details. A virtual host named "detailed" keeps this path for its own queues. */
+    private Answer listDetailed(Call call) {
+        List<VirtualHost> all = call.visibleVhosts();
+        List<VirtualHost> named =
+                all.stream().filter(vhost -> vhost.name().equals("detailed")).toList();
+        return list(call, named.isEmpty() ? all : named);
     }
 
     private Answer list(Call call, List<VirtualHost> vhosts) {

@@ -41,6 +41,8 @@ final class DefinitionExport {
     Map<String, @Nullable Object> all() {
         return Call.await(node.broker().commands().look(catalog -> {
             Map<String, @Nullable Object> all = versions();
+            all.put("rabbitmq_definition_format", "cluster");
+            all.put("original_cluster_name", node.clusterName());
             List<Map<String, @Nullable Object>> users = new ArrayList<>();
             List<Map<String, @Nullable Object>> permissions = new ArrayList<>();
             List<Map<String, @Nullable Object>> topics = new ArrayList<>();
@@ -66,6 +68,10 @@ final class DefinitionExport {
     Map<String, @Nullable Object> of(VirtualHost vhost) {
         return Call.await(node.broker().commands().look(catalog -> {
             Map<String, @Nullable Object> all = versions();
+            all.put("rabbitmq_definition_format", "single_virtual_host");
+            all.put("original_vhost_name", vhost.name());
+            all.put("description", vhost.description());
+            all.put("metadata", AccessResources.metadata(vhost));
             describe(all, catalog, List.of(vhost));
             return all;
         }));
@@ -73,8 +79,8 @@ final class DefinitionExport {
 
     private Map<String, @Nullable Object> versions() {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("rabbit_version", Node.COMPATIBLE_VERSION);
-        map.put("rabbitmq_version", Node.COMPATIBLE_VERSION);
+        map.put("rabbit_version", node.settings().rabbitMqVersion());
+        map.put("rabbitmq_version", node.settings().rabbitMqVersion());
         map.put("product_name", "JumpMQ");
         map.put("product_version", node.version());
         return map;

@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the nodes that it agrees with
  * @param clock started with it
  * @param dataDirectory null: nothing is kept
- * @param defaultQueueType what new virtual hosts have for a default; empty: none
  * @param format what messages are written in that come over HTTP
  * @param plugins what it has loaded, in this order
  * @param listeners what listens where
@@ -41,13 +40,10 @@ public record Node(
         Availability availability,
         MemoryBudget memory,
         @Nullable Path dataDirectory,
-        String defaultQueueType,
+        NodeSettings settings,
         MessageFormat format,
         List<Plugin> plugins,
         Supplier<List<Listener>> listeners) {
-
-    /** The version of RabbitMQ whose interface this is: clients decide by it what they may ask, over AMQP as over HTTP. */
-    public static final String COMPATIBLE_VERSION = "3.10.8";
 
     /** The global parameter that is the cluster's name. */
     public static final String CLUSTER_NAME = "cluster_name";
@@ -75,7 +71,7 @@ public record Node(
                 new Availability(),
                 other.memory(),
                 dataDirectory,
-                defaultQueueType,
+                settings,
                 format,
                 plugins,
                 listeners);

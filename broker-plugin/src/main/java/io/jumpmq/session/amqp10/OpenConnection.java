@@ -49,7 +49,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
 
     static final int MAX_LINKS = 256;
 
-    /** The version of RabbitMQ whose AMQP 1.0 this is: its clients ask for it. */
+    /** Reported in place of a version below 4, which RabbitMQ's AMQP 1.0 clients refuse. */
     private static final String COMPATIBLE_VERSION = "4.2.0";
 
     private static final Symbol[] CAPABILITIES = {Symbol.valueOf("LINK_PAIR_V1_0"), Symbol.valueOf("ANONYMOUS-RELAY")};
@@ -119,7 +119,10 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
                 properties.put(Symbol.valueOf(name), String.valueOf(value));
             }
         });
-        properties.put(Symbol.valueOf("version"), COMPATIBLE_VERSION);
+        properties.merge(
+                Symbol.valueOf("version"),
+                COMPATIBLE_VERSION,
+                (configured, fallback) -> configured.toString().startsWith("3.") ? fallback : configured);
         properties.put(Symbol.valueOf("node"), name(context));
         return properties;
     }
