@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -55,7 +56,7 @@ final class ConfigCommand implements Callable<Integer> {
         Map<String, String> environment = System.getenv();
         Settings settings = ProcessOptions.sources(file, environment).buildLeniently();
         Set<String> warnings = new LinkedHashSet<>(settings.warnings());
-        List<String> errors = run(new ConfigCheck(settings, environment), warnings);
+        List<String> errors = run(new ConfigCheck(settings, environment)::errors, warnings);
         print("error", errors);
         print("warning", warnings);
         print("note", settings.notes());
@@ -68,19 +69,20 @@ final class ConfigCommand implements Callable<Integer> {
     }
 
     /** The warnings that a start would log are collected, and the rest of its log is dropped. */
-    private static List<String> run(ConfigCheck check, Set<String> warnings) {
+    static List<String> run(Supplier<List<String>> check, Set<String> warnings) {
         Logger log = (Logger) LoggerFactory.getLogger("jumpmq");
         ListAppender<ILoggingEvent> events = new ListAppender<>();
         events.start();
         log.addAppender(events);
         log.setAdditive(false);
         try {
-            return check.errors();
+            return check.get();
         } finally {
             log.setAdditive(true);
             log.detachAppender(events);
             events.list.stream()
                     .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
+                    .filter(event -> !List.of(StartReport.PROGRESS).equals(event.getMarkerList()))
                     .forEach(event -> warnings.add(event.getFormattedMessage()));
         }
     }

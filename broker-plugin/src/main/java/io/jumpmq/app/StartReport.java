@@ -7,10 +7,15 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+import org.slf4j.MarkerFactory;
 
 /** Tells what a start is at while it takes long: an operator sees that it goes on, or what it waits for. */
 @SuppressWarnings("FutureReturnValueIgnored") // It ends with the timer.
 final class StartReport implements AutoCloseable {
+    /** Marks its log lines, which say nothing about the configuration. */
+    static final Marker PROGRESS = MarkerFactory.getMarker("progress");
+
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
     private static final long FIRST_MILLIS = 2_000;
     private static final long EVERY_MILLIS = 5_000;
@@ -25,12 +30,16 @@ final class StartReport implements AutoCloseable {
     private volatile Supplier<String> stage = () -> "initializing";
 
     StartReport() {
-        this(LOG::warn, FIRST_MILLIS, EVERY_MILLIS);
+        this(StartReport::log, FIRST_MILLIS, EVERY_MILLIS);
     }
 
     StartReport(Consumer<String> output, long firstMillis, long everyMillis) {
         this.output = output;
         timer.scheduleWithFixedDelay(this::tell, firstMillis, everyMillis, TimeUnit.MILLISECONDS);
+    }
+
+    static void log(String line) {
+        LOG.warn(PROGRESS, line);
     }
 
     /** The start goes on with this. */

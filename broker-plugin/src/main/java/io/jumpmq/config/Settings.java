@@ -116,7 +116,13 @@ public final class Settings {
                 }
             } catch (IllegalArgumentException e) {
                 String shown = Options.PASSWORDS.contains(option) ? "" : " = " + TextFile.visible(text);
-                problems.error((where.equals(key) ? key : where + ": " + key) + shown + ": " + e.getMessage());
+                String problem = (where.equals(key) ? key : where + ": " + key) + shown + ": " + e.getMessage();
+                if (option.equals(
+                        Options.LOOPBACK_USERS)) { // RabbitMQ starts with any word here, and restricts no user.
+                    problems.warning(problem + "; the line is ignored");
+                } else {
+                    problems.error(problem);
+                }
             }
         }
 

@@ -2,11 +2,14 @@ package io.jumpmq.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class StartReportTest {
     private final List<String> told = new CopyOnWriteArrayList<>();
@@ -35,5 +38,18 @@ class StartReportTest {
 
     private void await(String what) {
         Awaitility.await().until(() -> told.stream().anyMatch(line -> line.endsWith(": " + what)));
+    }
+
+    @Test
+    void aSlowStartIsNoWarningAboutTheConfiguration() {
+        Set<String> warnings = new HashSet<>();
+        ConfigCommand.run(
+                () -> {
+                    StartReport.log("Still starting");
+                    LoggerFactory.getLogger("jumpmq.server").warn("A bad setting");
+                    return List.of();
+                },
+                warnings);
+        assertThat(warnings).containsExactly("A bad setting");
     }
 }

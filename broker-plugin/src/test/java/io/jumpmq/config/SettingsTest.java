@@ -85,7 +85,7 @@ class SettingsTest {
                 "listeners.tcp.default = 70000",
                 "or an address and a port such as 127.0.0.1:5672 or [::1]:5672, or none");
         refused("max_message_size = 1GB", "it must be a size from 1 to 512MiB, such as 64MB or 67108864");
-        refused("loopback_users.guest = maybe", "loopback_users.guest = maybe: it must be true or false");
+        refused("proxy_protocol = maybe", "proxy_protocol = maybe: it must be true or false");
         refused("vm_memory_high_watermark.relative = NaN", "it must be a number from 0 to 0.9");
         assertThatThrownBy(() -> new Settings.Builder()
                         .file(directory.resolve("none.conf"))
@@ -246,5 +246,15 @@ class SettingsTest {
     @Test
     void theReferencePageIsUpToDate() throws IOException {
         assertThat(Path.of("..", "docs", "jumpmq.conf")).content().isEqualTo(SampleFile.text());
+    }
+
+    @Test
+    void aLoopbackUserThatIsNeitherTrueNorFalseIsIgnoredWithAWarning() {
+        Settings settings = new Settings.Builder()
+                .set("file:1", "loopback_users.guest", "maybe")
+                .build();
+        assertThat(settings.members(Options.LOOPBACK_USERS)).isEmpty();
+        assertThat(settings.warnings())
+                .containsExactly("file:1: loopback_users.guest = maybe: it must be true or false; the line is ignored");
     }
 }
