@@ -511,6 +511,11 @@ public final class JumpMq implements AutoCloseable {
                 return new JumpMq(this);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
+            } catch (NoClassDefFoundError | IncompatibleClassChangeError e) {
+                throw new LinkageError(
+                        "a library on the class path is missing or has a version that JumpMQ cannot use (" + e
+                                + "): depend on io.jumpmq:jumpmq-embedded, which has private copies of its libraries",
+                        e);
             }
         }
     }

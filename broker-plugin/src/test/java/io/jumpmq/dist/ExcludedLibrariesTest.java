@@ -39,11 +39,22 @@ class ExcludedLibrariesTest {
 
     @Test
     void aBrokerServesAmqpWithoutTheHttpLibraries(@TempDir Path data) throws Exception {
+        assertThat(runWithout(EXCLUDED, "undertow", data, 0)).contains("frame type 1");
+    }
+
+    @Test
+    void aBrokerWithoutItsNettyNamesTheArtifactThatHasOne(@TempDir Path data) throws Exception {
+        assertThat(runWithout(Pattern.compile(".*/netty-transport.*"), "netty-transport", data, 1))
+                .contains("io/netty/", "io.jumpmq:jumpmq-embedded");
+    }
+
+    /** Returns the application's output. */
+    private static String runWithout(Pattern jars, String library, Path data, int exitCode) throws Exception {
         String[] all = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))
                 .split(File.pathSeparator);
         List<String> kept =
-                Arrays.stream(all).filter(EXCLUDED.asMatchPredicate().negate()).toList();
-        assertThat(kept).hasSizeLessThan(all.length).noneMatch(entry -> entry.contains("undertow"));
+                Arrays.stream(all).filter(jars.asMatchPredicate().negate()).toList();
+        assertThat(kept).hasSizeLessThan(all.length).noneMatch(entry -> entry.contains(library));
         Process application = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
@@ -54,7 +65,7 @@ class ExcludedLibrariesTest {
                 .redirectErrorStream(true)
                 .start();
         String output = new String(application.getInputStream().readAllBytes(), UTF_8);
-        assertThat(application.waitFor()).as(output).isZero();
-        assertThat(output).contains("frame type 1");
+        assertThat(application.waitFor()).as(output).isEqualTo(exitCode);
+        return output;
     }
 }
