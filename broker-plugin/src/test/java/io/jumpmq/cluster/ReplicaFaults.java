@@ -1,6 +1,7 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.simulation.EventCounts;
 import io.jumpmq.store.SimulatedDisks;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * The faults of a {@link ReplicatedCluster}. It remembers when they happened, because some promises hold only in calm times: a single
@@ -31,6 +33,8 @@ final class ReplicaFaults {
 
     private record Cut(ClusteredNode from, ClusteredNode to) {}
 
+    private record Stall(ClusteredNode node, long endMillis, Runnable end) {}
+
     /** The messages whose records were damaged, by node. */
     final Map<NodeId, Set<String>> damaged = new HashMap<>();
 
@@ -39,6 +43,7 @@ final class ReplicaFaults {
     private final Set<Cut> cuts = new LinkedHashSet<>();
     private final Set<ClusteredNode> badDisks = new HashSet<>();
     private final Set<ClusteredNode> restored = new HashSet<>();
+    private final List<Stall> stalls = new ArrayList<>();
     private final List<NodeId> wiped = new ArrayList<>();
     private long firstFaultMillis = NEVER;
     private long lastCrashMillis = NEVER;
@@ -65,7 +70,8 @@ final class ReplicaFaults {
     /** Notes the faults that still last. */
     void note() {
         restored.removeIf(ClusteredNode::hasBegun);
-        boolean lasts = !cuts.isEmpty() || !badDisks.isEmpty();
+        endStalls(stall -> stall.endMillis <= cluster.nowMillis());
+        boolean lasts = !cuts.isEmpty() || !stalls.isEmpty() || !badDisks.isEmpty();
         int down = wiped.size();
         for (ClusteredNode node : cluster.nodes()) {
             lasts |= node.isPaused();
@@ -99,6 +105,7 @@ final class ReplicaFaults {
         }
         happen("crashes", "crash " + node.name());
         lastCrashMillis = cluster.nowMillis();
+        stalls.removeIf(stall -> stall.node == node);
         cluster.disconnect(node);
         cluster.queues().forEach(queue -> queue.crashed(node.id()));
         badDisks.remove(node);
@@ -129,6 +136,26 @@ final class ReplicaFaults {
         node.pause(false);
     }
 
+    /** Pauses a process for a time, as a garbage collection or a starved machine does. */
+    void stall(ClusteredNode node, long millis) {
+        trouble("stalls", "stall " + node.name() + " for " + millis + " ms");
+        node.pause(true);
+        stalls.add(new Stall(node, cluster.nowMillis() + millis, () -> resume(node)));
+    }
+
+    /** Pauses one event loop for a time. The node's heartbeats continue. */
+    void stall(ClusteredNode node, Loop loop, long millis) {
+        trouble("stalls", "stall loop " + loop.index() + " of " + node.name() + " for " + millis + " ms");
+        node.broker().pause(loop, true);
+        stalls.add(new Stall(
+                node, cluster.nowMillis() + millis, () -> node.broker().pause(loop, node.isPaused())));
+    }
+
+    private void endStalls(Predicate<Stall> which) {
+        stalls.stream().filter(which).forEach(stall -> stall.end.run());
+        stalls.removeIf(which);
+    }
+
     // The network.
 
     void cut(ClusteredNode from, ClusteredNode to) {
@@ -146,10 +173,16 @@ final class ReplicaFaults {
     }
 
     void healNetwork() {
-        if (!cuts.isEmpty()) {
-            cluster.trace("heal the network");
-            cuts.forEach(cut -> cluster.brokers.network().heal(cut.from.place(), cut.to.place()));
-            cuts.clear();
+        healNetworkExcept(List.of());
+    }
+
+    private void healNetworkExcept(List<ClusteredNode> faulty) {
+        for (Cut cut : List.copyOf(cuts)) {
+            if (!faulty.contains(cut.from) && !faulty.contains(cut.to)) {
+                cluster.trace("heal " + cut.from.name() + " -> " + cut.to.name());
+                cluster.brokers.network().heal(cut.from.place(), cut.to.place());
+                cuts.remove(cut);
+            }
         }
     }
 
@@ -167,6 +200,13 @@ final class ReplicaFaults {
         node.broker().stallDisk(Integer.MAX_VALUE);
     }
 
+    /** The node's store still reads and writes, but no flush returns until {@link #healDisk}. */
+    void freezeDisk(ClusteredNode node) {
+        trouble("frozen disks", "freeze the disk of " + node.name());
+        badDisks.add(node);
+        node.store().holdFlushes(true);
+    }
+
     void fillDisk(ClusteredNode node) {
         trouble("full disks", "fill the disk of " + node.name());
         badDisks.add(node);
@@ -178,6 +218,7 @@ final class ReplicaFaults {
         if (badDisks.remove(node)) {
             cluster.trace("heal the disk of " + node.name());
             node.broker().stallDisk(0);
+            node.store().holdFlushes(false);
             node.broker().paceDisk(false);
             node.disks().fillMessageDisk(false);
         }
@@ -268,10 +309,19 @@ final class ReplicaFaults {
         }
     }
 
-    /** Ends all faults, and has the cluster forget the wiped nodes. */
-    void healAll() throws IOException {
-        healNetwork();
+    /** Whether a node or its disk has a fault now. */
+    boolean affects(ClusteredNode node) {
+        return !node.isUp() || node.isPaused() || badDisks.contains(node);
+    }
+
+    /** Ends all faults but those of these nodes and their links. */
+    void healExcept(List<ClusteredNode> faulty) throws IOException {
+        endStalls(stall -> !faulty.contains(stall.node));
+        healNetworkExcept(faulty);
         for (ClusteredNode node : cluster.nodes()) {
+            if (faulty.contains(node)) {
+                continue;
+            }
             healDisk(node);
             if (node.isPaused()) {
                 resume(node);
@@ -279,6 +329,11 @@ final class ReplicaFaults {
                 start(node);
             }
         }
+    }
+
+    /** Ends all faults, and has the cluster forget the wiped nodes. */
+    void healAll() throws IOException {
+        healExcept(List.of());
         for (int attempts = 0; !wiped.isEmpty(); attempts++) {
             if (attempts > 30) {
                 throw new AssertionError("the cluster does not forget " + wiped);

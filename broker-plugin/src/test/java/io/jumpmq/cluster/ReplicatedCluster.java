@@ -51,6 +51,10 @@ final class ReplicatedCluster {
     private final Map<QueueHistory, ReplicaInvariants> queues = new LinkedHashMap<>();
     private final List<QueueClient> clients = new ArrayList<>();
     private final long startMillis;
+
+    /** When each node was last down in any running node's catalog. */
+    private final Map<NodeId, Long> declaredDownMillis = new HashMap<>();
+
     private long checkedVersions;
 
     ReplicatedCluster(SplittableRandom random, ConfirmLedger ledger, EventCounts counts, Consumer<String> trace) {
@@ -176,7 +180,12 @@ final class ReplicatedCluster {
         return queue;
     }
 
+    private void noteDownNodes(Catalog catalog) {
+        catalog.cluster().availability().down().forEach(node -> declaredDownMillis.put(node, nowMillis()));
+    }
+
     private void observe(Catalog catalog) {
+        noteDownNodes(catalog);
         VirtualHost vhost = catalog.vhost(VHOST);
         for (QueueHistory queue : queues.keySet()) {
             QueueRecord record = vhost == null ? null : vhost.queue(queue.name);
@@ -257,7 +266,7 @@ final class ReplicatedCluster {
         }
     }
 
-    /** Checks that no other consumer holds the message, or its bucket, by a claim that must have reached the leader in time. */
+    /** Checks that no other consumer holds the message, or its bucket, by a claim that still counts. */
     void delivered(QueueClient client, QueueClient.Delivery delivery) {
         counts.add(delivery.redelivered() ? "redeliveries" : "first deliveries");
         for (QueueClient other : clients) {
@@ -265,10 +274,18 @@ final class ReplicatedCluster {
             if (held != null
                     && (held.wasConfirmed() || client.queue.isElastic)
                     && delivery.name().startsWith(client.queue.name)
-                    && faults.wasCalmSince(client.queue, held.atMillis())) {
+                    && (faults.wasCalmSince(client.queue, held.atMillis())
+                            || (staysUp(client, held) && staysUp(other, held)))) {
                 throw new AssertionError(client + " gets " + delivery + " while " + other + " holds " + held);
             }
         }
+    }
+
+    /** Whether the node of a quorum queue's client has neither been declared down nor given up since a delivery. */
+    private boolean staysUp(QueueClient client, QueueClient.Delivery since) {
+        return client.queue.isQuorum
+                && declaredDownMillis.getOrDefault(client.node.id(), -1L) < since.atMillis()
+                && !faults.excuseRefusal(client.queue);
     }
 
     // Time.
@@ -289,6 +306,9 @@ final class ReplicatedCluster {
                     brokers.links().handlerFailures().get(0));
         }
         faults.note();
+        nodes().stream()
+                .filter(ClusteredNode::isUp)
+                .forEach(node -> noteDownNodes(node.broker().broker().catalog()));
         listen();
         long versions = versions();
         if (versions != checkedVersions) {

@@ -203,6 +203,11 @@ public final class SimulatedNode {
         workers.forEach(actor -> actor.pause(on));
     }
 
+    /** Stops or continues one loop. */
+    public void pause(Loop loop, boolean on) {
+        loopActors.get(loop.index()).pause(on);
+    }
+
     public boolean step() {
         return simulation.step();
     }

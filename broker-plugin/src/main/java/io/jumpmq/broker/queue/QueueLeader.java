@@ -30,8 +30,14 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** Answers with what is left in the queue, once the removal of all other messages is safe. From any loop. */
     void remainder(Loop from, Receiver<QueueReply<Remainder>> answer);
 
-    /** Runs an action once the loops of all connected nodes have {@linkplain #resume resumed}, or after 1 s; not after {@link #resign}. */
+    /** Runs an action once all loops of all live nodes have {@linkplain #resume resumed}; not after {@link #resign}. */
     void whenResumed(Runnable action);
+
+    /**
+     * An origin's lane has closed. A leader that still waits for resumptions cannot answer that origin's, so it waits
+     * for another one. From any loop.
+     */
+    void laneLost(Loop from, long origin);
 
     /**
      * Whether the catalog may still apply a deletion that this leader has proposed. Until the epoch ends, no other leader may then run

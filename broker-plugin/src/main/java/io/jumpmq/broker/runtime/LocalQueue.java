@@ -240,6 +240,11 @@ final class LocalQueue implements QueueLeader {
     }
 
     @Override
+    public void laneLost(Loop from, long origin) {
+        from.send(loop, resumptions::laneLost, origin);
+    }
+
+    @Override
     public void checkpoint(Loop from, Receiver<QueueReply<Long>> answer) {
         ask(from, answer, () -> {
             long next = core.nextPosition();

@@ -20,8 +20,6 @@ import java.util.function.LongUnaryOperator;
 
 /** A resumption that is not answered yet, and what it needs from the log: its claimed messages and its origin's stamps. */
 final class PendingResumption {
-    private static final int READ_MESSAGES = 4096;
-    private static final int READ_BYTES = 1 << 20;
 
     final Loop from;
     final Resumption resumption;
@@ -49,7 +47,7 @@ final class PendingResumption {
      *
      * @param stampsEnd stamps are read below this position
      */
-    void read(MessageLog log, long stampsEnd, Runnable then) {
+    void read(MessageLog log, TransferLimits limits, long stampsEnd, Runnable then) {
         NavigableSet<Long> wanted = new TreeSet<>();
         resumption.claims().forEach(claim -> wanted.add(claim.position()));
         resumption.replaced().deliveries().forEach(delivery -> wanted.remove(delivery.position()));
@@ -70,17 +68,24 @@ final class PendingResumption {
         };
         Runnable readStamps = () -> scan(
                 log,
+                limits,
                 resumption.resendFrom(),
                 stampsEnd,
                 position -> position,
                 stored -> history.read(stored.stamp()),
                 finish);
-        scan(log, 0, claimsEnd, nextClaim, keepIfClaimed, readStamps);
+        scan(log, limits, 0, claimsEnd, nextClaim, keepIfClaimed, readStamps);
     }
 
     /** @param skip gives the first position of interest at or above a position */
     private void scan(
-            MessageLog log, long from, long end, LongUnaryOperator skip, Consumer<Stored> visitor, Runnable then) {
+            MessageLog log,
+            TransferLimits limits,
+            long from,
+            long end,
+            LongUnaryOperator skip,
+            Consumer<Stored> visitor,
+            Runnable then) {
         long first = skip.applyAsLong(from);
         if (isAnswered) {
             return;
@@ -88,7 +93,7 @@ final class PendingResumption {
             then.run();
             return;
         }
-        log.read(first, (int) Math.min(READ_MESSAGES, end - first), READ_BYTES, loaded -> {
+        log.read(first, (int) Math.min(limits.readMessages(), end - first), limits.readBytes(), loaded -> {
             loaded.messages().forEach(visitor);
             loaded.unreadable().forEach(damaged -> unreadable.add(damaged.position()));
             long reached = Math.max(
@@ -97,7 +102,7 @@ final class PendingResumption {
                             .mapToLong(LogListener.Unreadable::position)
                             .max()
                             .orElse(-1));
-            scan(log, reached < 0 ? end : reached + 1, end, skip, visitor, then);
+            scan(log, limits, reached < 0 ? end : reached + 1, end, skip, visitor, then);
         });
     }
 

@@ -31,6 +31,11 @@ public interface QueuePlacement {
         here.discard(queue);
     }
 
+    /** Any thread. */
+    default TransferLimits limits() {
+        return TransferLimits.DEFAULT;
+    }
+
     /** The state of replication. Any thread. */
     default ReplicationStatus replication() {
         return ReplicationStatus.NONE;
@@ -49,6 +54,15 @@ public interface QueuePlacement {
     /** The nodes from which queues that run here are reached now. Any thread. */
     default Set<NodeId> visitors() {
         return Set.of();
+    }
+
+    /**
+     * Asks a node's loops to resume with a queue's leader on this node, unless they have. Any thread.
+     *
+     * @return false if that node's release does not know this request, so that it may never resume
+     */
+    default boolean requestResumption(NodeId node, QueueRecord queue) {
+        return false;
     }
 
     /** How it stands with what is published here to queues of another node. Any thread. */

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.Origin;
@@ -9,67 +10,86 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
 
-/** Tracks which loops have resumed with a leader, and waits for the others. On the queue's loop. */
+/**
+ * Tracks which origins have resumed with a leader, and waits for the others. The wait has no time limit: a node that
+ * is slow to answer may have consumers that still work on their deliveries. On the queue's loop.
+ */
 final class ResumptionRoll {
-    static final long MAX_WAIT_MILLIS = 1_000;
-
-    /** A node may disconnect during the wait, so the roll is checked after this time, and at doubling intervals. */
+    /** A node may fail during the wait, so the roll is checked after this time, and at doubling intervals. */
     private static final long FIRST_CHECK_MILLIS = 20;
 
+    private static final long MAX_CHECK_MILLIS = 320;
+
+    private final QueueContext context;
+    private final QueueRecord queue;
     private final Loop loop;
-    private final NodeId self;
-    private final Supplier<Set<NodeId>> awaited;
-
-    /** For each node that has begun to resume, the loops that have not. */
-    private final Map<NodeId, BitSet> missing = new HashMap<>(0);
-
+    private final Map<NodeId, List<Origin>> resumed = new HashMap<>(0);
     private final List<Runnable> waiting = new ArrayList<>(0);
 
-    /** @param awaited the nodes to wait for */
-    ResumptionRoll(Loop loop, NodeId self, Supplier<Set<NodeId>> awaited) {
+    ResumptionRoll(QueueContext context, QueueRecord queue, Loop loop) {
+        this.context = context;
+        this.queue = queue;
         this.loop = loop;
-        this.self = self;
-        this.awaited = awaited;
     }
 
     void resumed(Origin origin) {
-        missing.computeIfAbsent(origin.node(), node -> allOf(origin.loops())).clear(origin.loop());
-        if (!waiting.isEmpty() && isComplete()) {
+        remove(origin);
+        resumed.computeIfAbsent(origin.node(), node -> new ArrayList<>(origin.loops()))
+                .add(origin);
+        if (!waiting.isEmpty() && hasResumed(origin.node()) && missing().isEmpty()) {
             List.copyOf(waiting).forEach(this::finish);
         }
     }
 
-    private static BitSet allOf(int loops) {
-        BitSet all = new BitSet(loops);
-        all.set(0, loops);
-        return all;
-    }
-
-    /** Runs an action once all loops of this node and the awaited ones have resumed, or after {@value #MAX_WAIT_MILLIS} ms. */
-    void whenComplete(Runnable action) {
-        waiting.add(action);
-        check(action, FIRST_CHECK_MILLIS, loop.nowMillis() + MAX_WAIT_MILLIS);
-    }
-
-    private void check(Runnable action, long intervalMillis, long deadlineMillis) {
-        long leftMillis = deadlineMillis - loop.nowMillis();
-        if (leftMillis <= 0 || isComplete()) {
-            finish(action);
-        } else if (waiting.contains(action)) {
-            loop.schedule(
-                    () -> check(action, 2 * intervalMillis, deadlineMillis), Math.min(intervalMillis, leftMillis));
+    /** An origin's resumption no longer counts. */
+    void remove(Origin origin) {
+        List<Origin> ofNode = resumed.get(origin.node());
+        if (ofNode != null) {
+            ofNode.remove(origin);
         }
     }
 
-    private boolean isComplete() {
-        return hasResumed(self) && awaited.get().stream().allMatch(this::hasResumed);
+    /** Runs an action once all loops of all {@link Claimants} have resumed. */
+    void whenComplete(Runnable action) {
+        waiting.add(action);
+        check(action, FIRST_CHECK_MILLIS, loop.nowMillis() + Claimants.REQUEST_MILLIS);
     }
 
+    private void check(Runnable action, long intervalMillis, long requestAtMillis) {
+        if (!waiting.contains(action)) {
+            return;
+        }
+        long now = loop.nowMillis();
+        Set<NodeId> missing = missing();
+        boolean isRequestDue = now >= requestAtMillis;
+        if (isRequestDue) {
+            missing.removeIf(node -> !context.queues().placement().requestResumption(node, queue));
+        }
+        if (missing.isEmpty()) {
+            finish(action);
+            return;
+        }
+        long nextRequestMillis = isRequestDue ? now + Claimants.REQUEST_MILLIS : requestAtMillis;
+        loop.schedule(
+                () -> check(action, Math.min(2 * intervalMillis, MAX_CHECK_MILLIS), nextRequestMillis),
+                Math.min(intervalMillis, nextRequestMillis - now));
+    }
+
+    private Set<NodeId> missing() {
+        Set<NodeId> nodes = Claimants.of(
+                context.commands().catalog(), context.queues().placement().visitors());
+        nodes.add(context.incarnation().node());
+        nodes.removeIf(this::hasResumed);
+        return nodes;
+    }
+
+    /** A node may have restarted with another number of loops. */
     private boolean hasResumed(NodeId node) {
-        BitSet loops = missing.get(node);
-        return loops != null && loops.isEmpty();
+        List<Origin> origins = resumed.getOrDefault(node, List.of());
+        BitSet loops = new BitSet();
+        origins.forEach(origin -> loops.set(origin.loop()));
+        return origins.stream().anyMatch(origin -> origin.loops() <= loops.nextClearBit(0));
     }
 
     private void finish(Runnable action) {

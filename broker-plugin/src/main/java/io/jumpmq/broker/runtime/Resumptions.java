@@ -1,12 +1,8 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaSet;
-import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.broker.queue.MessageLog;
@@ -21,11 +17,9 @@ import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.runtime.QueueMailbox.Hold;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,24 +72,7 @@ final class Resumptions {
         this.core = core;
         this.consumers = consumers;
         this.stamps = stamps;
-        this.roll = new ResumptionRoll(loop, context.incarnation().node(), this::awaitedNodes);
-    }
-
-    /**
-     * The members that the catalog has as up, and the connected routers. Lanes alone do not tell: those to a node that has just started
-     * may not be open yet, and those from a node that has lost power stay open for a while.
-     */
-    private Set<NodeId> awaitedNodes() {
-        Catalog catalog = context.commands().catalog();
-        NodeAvailability availability = catalog.cluster().availability();
-        Set<NodeId> nodes = new HashSet<>(context.queues().placement().visitors());
-        for (Member member : catalog.cluster().members()) {
-            if (availability.connects(context.incarnation().node(), member.id())) {
-                nodes.add(member.id());
-            }
-        }
-        availability.down().forEach(nodes::remove);
-        return nodes;
+        this.roll = new ResumptionRoll(context, queue, loop);
     }
 
     /** The queue has recovered its messages. It waits for resumptions if another leader served its consumers before. */
@@ -119,19 +96,33 @@ final class Resumptions {
             resumption.answer(refusal);
             return;
         }
-        PendingResumption superseded =
-                pending.put(resumption.resumption.origin().id(), resumption);
-        if (superseded != null) {
-            superseded.answer(new QueueReply.NotLeader<>());
-        }
+        long origin = resumption.resumption.origin().id();
+        discard(origin);
+        pending.put(origin, resumption);
         if (isStarted) {
             read(resumption);
         }
     }
 
+    /** See {@link QueueLeader#laneLost}. */
+    void laneLost(long origin) {
+        if (!isStarted || isCollecting) {
+            discard(origin);
+        }
+    }
+
+    private void discard(long origin) {
+        PendingResumption obsolete = pending.remove(origin);
+        if (obsolete != null) {
+            obsolete.answer(new QueueReply.NotLeader<>());
+            roll.remove(obsolete.resumption.origin());
+        }
+    }
+
     private void read(PendingResumption resumption) {
         Origin origin = resumption.resumption.origin();
-        resumption.read(log, stamps.needsLog(origin) ? core.nextPosition() : 0, () -> {
+        TransferLimits limits = context.queues().placement().limits();
+        resumption.read(log, limits, stamps.needsLog(origin) ? core.nextPosition() : 0, () -> {
             if (isCollecting) {
                 roll.resumed(origin);
             } else {

@@ -12,10 +12,13 @@ final class EmptyResumption {
     private final FailoverQueue queue;
     private final Origins.OriginLoop origin;
     private final long startMillis;
+    private final long retryMillis;
 
-    EmptyResumption(FailoverQueue queue, Origins.OriginLoop origin) {
+    /** @param retryMillis for how long a refused attempt is repeated */
+    EmptyResumption(FailoverQueue queue, Origins.OriginLoop origin, long retryMillis) {
         this.queue = queue;
         this.origin = origin;
+        this.retryMillis = retryMillis;
         this.startMillis = origin.loop.nowMillis();
     }
 
@@ -38,7 +41,7 @@ final class EmptyResumption {
         long waitedMillis = origin.loop.nowMillis() - startMillis;
         if (reply instanceof QueueReply.Answered<Resumed>) {
             queue.noteUp();
-        } else if (waitedMillis < Retries.LEADER_WAIT_MILLIS) {
+        } else if (waitedMillis < retryMillis) {
             origin.loop.schedule(this::send, Retries.delayMillis(waitedMillis));
         }
     }

@@ -86,10 +86,20 @@ public final class FailoverQueue implements QueuePort {
                         if (queue != null) {
                             queue.follow(route);
                         } else if (isNewEpoch && next.replicas() != null) {
-                            new EmptyResumption(this, origin).send();
+                            new EmptyResumption(this, origin, Retries.LEADER_WAIT_MILLIS).send();
                         }
                     },
                     origin.loop);
+        }
+    }
+
+    /** The leader waits for this loop's resumption. On that loop. */
+    public void resumptionRequested(Loop loop) {
+        OriginQueue queue = byLoop.get(loop.index());
+        if (queue != null) {
+            queue.verifyLeader();
+        } else {
+            new EmptyResumption(this, origins.loops().get(loop.index()), 0).send();
         }
     }
 

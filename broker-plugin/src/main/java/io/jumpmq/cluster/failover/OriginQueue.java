@@ -49,7 +49,7 @@ final class OriginQueue {
     private @Nullable Attachment attachment;
     private @Nullable Pause pause;
 
-    /** The leader whose lane broke; it keeps this loop's consumers suspended for a moment. */
+    /** The leader whose lane broke; it keeps this loop's consumers suspended. */
     private @Nullable LeaderPort interrupted;
 
     /** Whether a leader has resigned or is starting, so that even a classic queue is worth waiting for. */
@@ -148,11 +148,16 @@ final class OriginQueue {
         } else if (current != null && current.phase == Phase.DIRECT) {
             enrol(current);
         } else if (next.epoch() != before.epoch()) {
-            if (current == null) {
-                resume();
-            } else {
-                checkpoint(); // Fails if the node has replaced its leader.
-            }
+            verifyLeader();
+        }
+    }
+
+    /** Resumes, unless the leader that runs now already knows this loop. */
+    void verifyLeader() {
+        if (attachment == null) {
+            resume();
+        } else {
+            checkpoint(); // Fails if the node has replaced its leader.
         }
     }
 

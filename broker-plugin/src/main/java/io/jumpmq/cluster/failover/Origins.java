@@ -4,6 +4,7 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.Origin;
+import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.metrics.DropCounters;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -18,6 +19,7 @@ public final class Origins {
     private final List<OriginLoop> loops;
     private final MemoryBudget memory;
     private final DropCounters drops;
+    private final TransferLimits limits;
     private final LongAdder resent = new LongAdder();
 
     /** One origin. */
@@ -43,12 +45,13 @@ public final class Origins {
         }
     }
 
-    public Origins(Incarnation self, List<Loop> loops, MemoryBudget memory, DropCounters drops) {
+    public Origins(Incarnation self, List<Loop> loops, MemoryBudget memory, DropCounters drops, TransferLimits limits) {
         this.loops = loops.stream()
                 .map(loop -> new OriginLoop(loop, new Origin(id(self, loop), self.node(), loop.index(), loops.size())))
                 .toList();
         this.memory = memory;
         this.drops = drops;
+        this.limits = limits;
     }
 
     private static long id(Incarnation self, Loop loop) {
@@ -75,5 +78,9 @@ public final class Origins {
 
     boolean isMemorySpent() {
         return memory.isSpent();
+    }
+
+    TransferLimits limits() {
+        return limits;
     }
 }

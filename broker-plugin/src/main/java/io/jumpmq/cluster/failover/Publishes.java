@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One loop's unanswered publishes to one queue: numbered, kept, and sent in order to each leader until one answers. */
 final class Publishes {
-    /** Above this, publishers to the queue wait until half of it is answered. */
-    private static final long WINDOW_BYTES = 4 << 20;
 
     private static final class Kept {
         final Message message;
@@ -163,7 +161,8 @@ final class Publishes {
     private void count(long more) {
         bytes += more;
         owner.origin.keep(more);
-        if (isFull ? bytes <= WINDOW_BYTES / 2 : bytes > WINDOW_BYTES) {
+        int window = owner.queue.origins().limits().publishBytes();
+        if (isFull ? bytes <= window / 2 : bytes > window) {
             isFull = !isFull;
             owner.queue.countFullWindows(isFull ? 1 : -1);
         }

@@ -1,9 +1,11 @@
 package io.jumpmq.cluster.failover;
 
+import io.jumpmq.broker.runtime.Claimants;
+
 /** The delays between attempts to reach a leader that is about to start. */
 final class Retries {
-    /** How long a new leader waits for resumptions. One that brings nothing is of no use afterwards. */
-    static final long LEADER_WAIT_MILLIS = 1_000;
+    /** How long a new leader waits before it requests resumptions. An idle origin stops its own attempts then. */
+    static final long LEADER_WAIT_MILLIS = Claimants.REQUEST_MILLIS;
 
     private static final long MIN_DELAY_MILLIS = 2;
     private static final long MAX_DELAY_MILLIS = 100;

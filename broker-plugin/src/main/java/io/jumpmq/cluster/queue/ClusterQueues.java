@@ -18,6 +18,7 @@ import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.runtime.QueueRegistry;
 import io.jumpmq.broker.runtime.ReplicationStatus;
+import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.failover.FailoverQueue;
 import io.jumpmq.cluster.failover.LegacyMove;
 import io.jumpmq.cluster.failover.Origins;
@@ -44,12 +45,12 @@ public final class ClusterQueues implements QueuePlacement {
     private final List<Loop> loops;
     private final List<MessageFormat> formats;
     private final Links links;
+    private final TransferLimits limits;
     private final DropCounters drops = new DropCounters();
 
     private final Map<NodeId, Home> homes = new ConcurrentHashMap<>();
 
-    /** How many lanes each node has to here. */
-    private final Map<NodeId, Integer> visitors = new ConcurrentHashMap<>();
+    private final Visitors visitors = new Visitors();
 
     private volatile @Nullable Parts parts;
 
@@ -64,10 +65,17 @@ public final class ClusterQueues implements QueuePlacement {
      * @param formats in which messages may come
      */
     public ClusterQueues(Incarnation self, List<Loop> loops, List<MessageFormat> formats, Links links) {
+        this(self, loops, formats, links, TransferLimits.DEFAULT);
+    }
+
+    /** The same with other limits. */
+    public ClusterQueues(
+            Incarnation self, List<Loop> loops, List<MessageFormat> formats, Links links, TransferLimits limits) {
         this.self = self;
         this.loops = List.copyOf(loops);
         this.formats = List.copyOf(formats);
         this.links = links;
+        this.limits = limits;
     }
 
     /**
@@ -76,15 +84,14 @@ public final class ClusterQueues implements QueuePlacement {
      * @param name what people call this node
      */
     public void serve(Broker broker, String name) {
-        List<VisitingOrigins> origins = loops.stream().map(VisitingOrigins::new).toList();
-        links.serve(Links.Service.QUEUES, new LaneAcceptor(loops, (peer, loop) -> {
-            visitors.merge(peer.node(), 1, Integer::sum);
-            return new QueueHost(broker, name, loop, formats, origins.get(loop.index()), () -> left(peer.node()));
-        }));
-    }
 
-    private void left(NodeId node) {
-        visitors.computeIfPresent(node, (unused, lanes) -> lanes == 1 ? null : lanes - 1);
+        List<VisitingOrigins> origins = loops.stream().map(VisitingOrigins::new).toList();
+        links.serve(
+                Links.Service.QUEUES,
+                new LaneAcceptor(
+                        loops,
+                        (peer, loop) ->
+                                new QueueHost(broker, name, loop, formats, origins.get(loop.index()), visitors)));
     }
 
     @Override
@@ -93,13 +100,29 @@ public final class ClusterQueues implements QueuePlacement {
     }
 
     @Override
+    public TransferLimits limits() {
+        return limits;
+    }
+
+    @Override
     public Set<NodeId> visitors() {
-        return Set.copyOf(visitors.keySet());
+        return visitors.nodes();
+    }
+
+    @Override
+    public boolean requestResumption(NodeId node, QueueRecord queue) {
+        if (!node.equals(self.node())) {
+            return visitors.requestResumption(
+                    parts().node.commands().catalog(), node, queue.site().id());
+        }
+        loops.forEach(loop -> loop.submit(((FailoverQueue) queue.port())::resumptionRequested, loop));
+        return true;
     }
 
     @Override
     public void attach(QueueContext node) {
-        parts = new Parts(node, new Replicas(node, formats, links), new Origins(self, loops, node.memory(), drops));
+        parts = new Parts(
+                node, new Replicas(node, formats, links), new Origins(self, loops, node.memory(), drops, limits));
     }
 
     private Parts parts() {

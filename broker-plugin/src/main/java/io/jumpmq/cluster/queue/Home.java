@@ -117,6 +117,15 @@ final class Home {
         replicas.values().forEach(queue -> queue.laneLost(loop, node));
     }
 
+    /** Ignored until this node's catalog names that leader; the leader repeats its request. */
+    void resumptionRequested(Loop loop, long id) {
+        RemoteQueue leader = queues.get(id);
+        FailoverQueue queue = leader == null ? null : replicas.get(leader.catalogId());
+        if (queue != null) {
+            queue.resumptionRequested(loop);
+        }
+    }
+
     void remove(RemoteQueue queue) {
         queues.remove(queue.id(), queue);
     }

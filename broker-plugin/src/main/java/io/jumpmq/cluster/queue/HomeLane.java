@@ -27,6 +27,7 @@ import io.jumpmq.cluster.link.PendingRequests;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
@@ -402,12 +403,20 @@ final class HomeLane implements LaneHandler {
         switch (extension) {
             case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
             case Numbers.DEAD_LETTERED -> publishes.settled(content.readLong(), PublishOutcome.DEAD_LETTERED);
-            case Numbers.HELLO -> homeVersion = content.readInt();
+            case Numbers.HELLO -> onHello(content.readInt());
+            case Numbers.RESUMPTION_REQUEST -> home.resumptionRequested(loop, content.readLong());
             default -> {
                 return false;
             }
         }
         return true;
+    }
+
+    private void onHello(int version) {
+        homeVersion = version;
+        if (version >= 4) {
+            outbox.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
+        }
     }
 
     private void toConsumer(Report report, long number, ByteBuf in) {

@@ -17,18 +17,25 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /** An extension from the home, for operators only: up to which number publishes have arrived, and how many bytes. */
     static final int RECEIVED = 0;
 
-    /** An extension that the home sends first on each lane: its {@link #PROTOCOL} version. Version 1 does not send it. */
+    /**
+     * An extension that the home sends first on each lane: its {@link #PROTOCOL} version. Version 1 does not send it.
+     * From version 4 on, the other end answers with its own.
+     */
     static final int HELLO = 1;
 
     /** An extension from a router: see {@link RouteCheck}. */
     static final int ROUTED_AT = 2;
+
+    /** An extension from the home: the leader of the queue with this id waits for an {@link Order#RESUME}. */
+    static final int RESUMPTION_REQUEST = 3;
 
     /** An extension from the home: the number of a publish that was dead-lettered. A refusal follows for old peers. */
     static final int DEAD_LETTERED = 4;
 
     /**
      * Version 2 adds {@link Order#INTERRUPT}, {@link Order#DELETE} and {@link Settlement#DEFER}; version 3 adds {@link Order#RESUME} and
-     * the orders up to {@link Order#AWAIT_CAPACITY}; version 4 adds {@link Order#SET_PREFETCH}.
+     * the orders up to {@link Order#AWAIT_CAPACITY}; version 4 adds {@link Order#SET_PREFETCH} and
+     * {@link #RESUMPTION_REQUEST}.
      */
     static final int PROTOCOL = 4;
 

@@ -3,9 +3,11 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
@@ -17,10 +19,10 @@ import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The other end of a {@link HomeLane}: does to the queues that run here what a loop of another node orders. */
@@ -29,6 +31,9 @@ final class QueueHost implements LaneHandler {
     private static final int UNHEARD_OF_MILLIS = 2_000;
 
     private static final int ASK_AGAIN_MILLIS = 2;
+
+    /** A router that has claims counts as connected for this long after its lane. By then it has closed its clients. */
+    private static final int LINGER_MILLIS = 5_000;
 
     private record Early(long queue, Runnable order, long sinceMillis) {}
 
@@ -40,7 +45,7 @@ final class QueueHost implements LaneHandler {
     private final HostedDeliveries deliveries;
     private final WatchedFigures figures;
     private final VisitingOrigins origins;
-    private final Runnable closed;
+    private final Visitors visitors;
 
     /** Answers for a queue that is not led here. */
     private final LeaderPort absent;
@@ -48,13 +53,15 @@ final class QueueHost implements LaneHandler {
     /** The leaders at which the origin has resumed. It reaches no later leader of such a queue without resuming again. */
     private final LongObjectMap<LeaderPort> attached = new LongObjectHashMap<>();
 
-    /** Those of them that wait for another resumption when the lane breaks. */
-    private final Set<LeaderPort> outlivingLane = new HashSet<>();
+    /** Those of them that wait for another resumption when the lane breaks, with their ids. */
+    private final Map<LeaderPort, Long> outlivingLane = new HashMap<>();
 
     /** The {@link Origin#id} of the other end, once it has resumed. */
     private long origin;
 
     private boolean hasEnded;
+    private boolean hasSuspended;
+    private volatile boolean speaksVersion4;
 
     /** The queues that were named, as of a version of the catalog. */
     private final LongObjectMap<LeaderPort> queues = new LongObjectHashMap<>();
@@ -71,7 +78,6 @@ final class QueueHost implements LaneHandler {
      * The end of a lane that has opened.
      *
      * @param node what people call this node
-     * @param closed told when it has closed
      */
     QueueHost(
             Broker broker,
@@ -79,9 +85,9 @@ final class QueueHost implements LaneHandler {
             Loop loop,
             List<MessageFormat> formats,
             VisitingOrigins origins,
-            Runnable closed) {
+            Visitors visitors) {
         this.origins = origins;
-        this.closed = closed;
+        this.visitors = visitors;
         this.broker = broker;
         this.loop = loop;
         this.outbox = new Outbox(loop, this::endTurn);
@@ -104,16 +110,29 @@ final class QueueHost implements LaneHandler {
     @Override
     public void opened(Lane opened) {
         lane = opened;
+        visitors.add(opened.peer(), this);
         outbox.open(opened);
         outbox.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
     }
 
     @Override
     public boolean extended(int extension, ByteBuf content) {
-        if (extension == Numbers.ROUTED_AT) {
-            publishes.routes().read(content);
+        switch (extension) {
+            case Numbers.ROUTED_AT -> publishes.routes().read(content);
+            case Numbers.HELLO -> speaksVersion4 = true;
+            default -> {
+                return false;
+            }
         }
-        return extension == Numbers.ROUTED_AT;
+        return true;
+    }
+
+    /** Sends a {@link Numbers#RESUMPTION_REQUEST} if the other end knows it, and returns whether it does. Any thread. */
+    boolean requestResumption(long id) {
+        if (speaksVersion4) {
+            loop.submit(content -> outbox.extend(Numbers.RESUMPTION_REQUEST, content), Unpooled.copyLong(id));
+        }
+        return speaksVersion4;
     }
 
     @Override
@@ -124,7 +143,10 @@ final class QueueHost implements LaneHandler {
     @Override
     public void closed(String reason) {
         release();
-        closed.run();
+        if (lane != null) {
+            Incarnation peer = lane.peer();
+            loop.schedule(() -> visitors.remove(peer, this), hasSuspended ? LINGER_MILLIS : 0);
+        }
     }
 
     /** Closes the lane from this end. */
@@ -141,13 +163,29 @@ final class QueueHost implements LaneHandler {
         early.clear();
         figures.close();
         for (Parting parting : deliveries.takeBack()) {
-            if (outlivingLane.contains(parting.leader)) {
-                origins.suspend(origin, parting);
+            Long id = outlivingLane.get(parting.leader);
+            if (id != null) {
+                hasSuspended = true;
+                origins.suspend(origin, parting, () -> remindOrigin(id, parting.leader));
             } else {
                 parting.close(loop, ConsumerExit.INTERRUPTED, returned -> {});
             }
         }
+        for (LeaderPort port : attached.values()) {
+            if (port instanceof QueueLeader leader) {
+                leader.laneLost(loop, origin);
+            }
+        }
+        attached.clear();
         origins.leave(origin, this);
+    }
+
+    /** Asks the origin of this closed lane to resume over another. Returns false if it never will at this leader. */
+    private boolean remindOrigin(long id, LeaderPort leader) {
+        Incarnation peer = Objects.requireNonNull(lane).peer();
+        return current(id) == leader
+                && visitors.isClaimant(broker.catalog(), peer)
+                && visitors.requestResumption(broker.catalog(), peer.node(), id);
     }
 
     @Override
@@ -287,7 +325,7 @@ final class QueueHost implements LaneHandler {
         LeaderPort leader = current(id);
         attached.put(id, leader);
         if (received.outlivesLane()) {
-            outlivingLane.add(leader);
+            outlivingLane.put(leader, id);
         }
         deliveries.resume(received, origins.takeSuspended(origin, leader), question);
     }

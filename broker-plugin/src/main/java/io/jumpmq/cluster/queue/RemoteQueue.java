@@ -57,6 +57,10 @@ final class RemoteQueue implements LeaderPort {
         return id;
     }
 
+    long catalogId() {
+        return record.id();
+    }
+
     @Override
     public String name() {
         return unreachable.name();

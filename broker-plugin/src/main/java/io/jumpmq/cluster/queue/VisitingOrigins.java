@@ -2,14 +2,14 @@ package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.runtime.Claimants;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The origins on other nodes whose lanes end on one loop: the lane that each uses now, and what it left when its last one broke. */
 final class VisitingOrigins {
-    /** How long an origin has to resume over a new lane, before its consumers leave and their deliveries are released. */
-    private static final long RESUME_MILLIS = 1_000;
 
     /** @param host null once the lane has closed */
     private record Visit(long lane, @Nullable QueueHost host) {}
@@ -46,18 +46,28 @@ final class VisitingOrigins {
         visits.computeIfPresent(origin, (unused, visit) -> visit.host == host ? new Visit(visit.lane, null) : visit);
     }
 
-    /** Keeps an origin's consumers and deliveries at a leader, without serving them, until it resumes or the time is up. */
-    void suspend(long origin, Parting parting) {
+    /**
+     * Keeps an origin's consumers and deliveries at a leader, without serving them, until it resumes or has failed.
+     *
+     * @param remind asks the origin to resume, and returns whether it still can
+     */
+    void suspend(long origin, Parting parting, BooleanSupplier remind) {
         parting.consumers.values().forEach(consumer -> parting.leader.suspend(loop, consumer));
         Key key = new Key(origin, parting.leader);
         suspended.put(key, parting);
+        awaitResumption(key, parting, remind);
+    }
+
+    private void awaitResumption(Key key, Parting parting, BooleanSupplier remind) {
         loop.schedule(
                 () -> {
-                    if (suspended.remove(key, parting)) {
+                    if (suspended.get(key) == parting && remind.getAsBoolean()) {
+                        awaitResumption(key, parting, remind);
+                    } else if (suspended.remove(key, parting)) {
                         parting.release(loop);
                     }
                 },
-                RESUME_MILLIS);
+                Claimants.REQUEST_MILLIS);
     }
 
     /** Takes what an origin has suspended at a leader. */

@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.Inventory;
 import io.jumpmq.broker.queue.LogListener.Loaded;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.LogListener.Unreadable;
+import io.jumpmq.broker.runtime.TransferLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -19,8 +20,6 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * back, and sent after the answer.
  */
 final class CatchUp {
-    static final int READ_BYTES = 256 << 10;
-    private static final int READ_MESSAGES = 1_024;
 
     private final Leadership leadership;
     private final FollowerSession follower;
@@ -135,14 +134,18 @@ final class CatchUp {
     }
 
     /** Reads and sends the next messages, and reports how many bytes it sent. */
-    void step(LongConsumer done) {
+    void step(TransferLimits limits, LongConsumer done) {
         long rank = cursor == 0 ? 0 : missing.rankLong(cursor - 1);
         long from = rank < missing.getLongCardinality() ? missing.select(rank) : Math.max(cursor, tail);
         long end = highest;
         held = new ArrayList<>();
         leadership
                 .localLog()
-                .read(from, READ_MESSAGES, READ_BYTES, loaded -> done.accept(isOver() ? 0 : send(loaded, end)));
+                .read(
+                        from,
+                        limits.readMessages(),
+                        limits.readBytes(),
+                        loaded -> done.accept(isOver() ? 0 : send(loaded, end)));
     }
 
     /** @param end the highest position at the time of the read */

@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 
 /** Shares a lane among the replicas that catch up. Little of their data is in flight, so that it hardly delays new records. */
 final class CatchUpQueue {
-    private static final int WINDOW_BYTES = 1 << 20;
+
     private static final int MAX_READS = 4;
 
     /** @param offset how much the lane had sent after these bytes */
@@ -41,7 +41,7 @@ final class CatchUpQueue {
     }
 
     void advance() {
-        while (!waiting.isEmpty() && reads < MAX_READS && inFlightBytes < WINDOW_BYTES) {
+        while (!waiting.isEmpty() && reads < MAX_READS && inFlightBytes < shared.limits.catchUpBytes()) {
             CatchUp next = waiting.element();
             if (!next.isOver() && (!lane.hasRoom() || (!next.isUrgent() && mustPause()))) {
                 return;
@@ -50,7 +50,7 @@ final class CatchUpQueue {
             if (!next.isOver()) {
                 reads++;
                 long began = shared.loop.nanoTime();
-                next.step(bytes -> sent(bytes, next.takeGrowthBytes(), shared.loop.nanoTime() - began));
+                next.step(shared.limits, bytes -> sent(bytes, next.takeGrowthBytes(), shared.loop.nanoTime() - began));
             }
         }
     }

@@ -1,5 +1,7 @@
 package io.jumpmq.cluster.replication;
 
+import io.jumpmq.broker.runtime.TransferLimits;
+
 /**
  * Limits how fast a node sends to followers that catch up: by bytes per second, and by the time that its reads take. They take
  * longer when the disk or the processors are busy, so catch-up yields to clients. Any thread.
@@ -30,7 +32,7 @@ final class CatchUpRate {
      *     the leader
      */
     synchronized void sent(long bytes, long growthBytes, long readNanos, long nowMillis) {
-        double share = Math.min(1, (double) (bytes - 2 * growthBytes) / CatchUp.READ_BYTES);
+        double share = Math.min(1, (double) (bytes - 2 * growthBytes) / TransferLimits.DEFAULT.readBytes());
         double byTime = share * Math.min(PAUSE_FACTOR * (double) readNanos / 1e6, MAX_PAUSE_MILLIS);
         double byRate = 1_000.0 * (double) bytes / (double) bytesPerSecond;
         paidAtMillis = Math.max(paidAtMillis, (double) (nowMillis - BURST_MILLIS)) + Math.max(byRate, byTime);

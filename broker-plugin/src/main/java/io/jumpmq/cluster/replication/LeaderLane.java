@@ -24,17 +24,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Carries the records of all queues that one loop leads to one loop of a follower. It reconnects while any queue needs it. */
 final class LeaderLane implements LaneHandler {
-    /** With this much unflushed, publishers to queues that wait for the follower pause. */
-    private static final long THROTTLE_BYTES = 8 << 20;
 
-    /** With this much, other queues stop sending messages, and catch up from the store later. */
-    private static final long WINDOW_BYTES = 16 << 20;
-
-    /** With this much of other records on top, the lane closes: they would fill this node's memory. */
+    /** With this much of other records on top of the window, the lane closes: they would fill this node's memory. */
     private static final long MAX_OTHER_BYTES = 32 << 20;
 
-    /** The follower is asked to flush after this much, also if no queue waits. */
-    private static final long MARK_BYTES = 1 << 20;
+    /** The follower is asked to flush this often per window, also if no queue waits. */
+    private static final int MARKS_PER_WINDOW = 16;
 
     /** By then, all nodes and routers have tried again to connect to a node that was unreachable. */
     private static final long RECONNECT_MILLIS = Links.MAX_PAUSE_MILLIS + 250;
@@ -124,7 +119,7 @@ final class LeaderLane implements LaneHandler {
 
     /** Whether messages that no confirm waits for may be sent. */
     boolean hasRoom() {
-        return !isFull && sent - flushed < WINDOW_BYTES;
+        return !isFull && sent - flushed < shared.limits.laneBytes();
     }
 
     /** Any thread. */
@@ -218,15 +213,15 @@ final class LeaderLane implements LaneHandler {
             return;
         }
         open.writer.endTurn();
-        if (otherBytes > MAX_OTHER_BYTES && sent - flushed > 2 * WINDOW_BYTES && marked > flushed) {
+        if (otherBytes > MAX_OTHER_BYTES && sent - flushed > 2L * shared.limits.laneBytes() && marked > flushed) {
             open.lane.close("the follower does not keep up");
-        } else if (isMarkDue || sent - marked >= MARK_BYTES) {
+        } else if (isMarkDue || sent - marked >= shared.limits.laneBytes() / MARKS_PER_WINDOW) {
             isMarkDue = false;
             marked = sent;
             begin(Protocol.Request.MARK, 0).writeLong(marked);
             open.out.end();
         }
-        isBacklogged = sent - flushed > THROTTLE_BYTES;
+        isBacklogged = sent - flushed > shared.limits.laneBytes() / 2;
     }
 
     // Receiving.
@@ -303,7 +298,7 @@ final class LeaderLane implements LaneHandler {
     private void onFlushed(long offset) {
         flushed = offset;
         otherBytes = 0;
-        isBacklogged = sent - flushed > THROTTLE_BYTES;
+        isBacklogged = sent - flushed > shared.limits.laneBytes() / 2;
         while (!pending.isEmpty() && pending.element().offset <= offset) {
             Pending next = pending.remove();
             FollowerSession follower = sessions.get(next.session);

@@ -9,6 +9,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.link.Links;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,6 +42,7 @@ final class ReplicaLoop {
     final Links links;
     final ReplicationCounters counters;
     final CatchUpRate catchUpRate;
+    final TransferLimits limits;
 
     /** The replicas that have a replica set, by queue id. */
     final Map<Long, LocalReplica> replicas = new HashMap<>();
@@ -79,6 +81,7 @@ final class ReplicaLoop {
         this.links = links;
         this.counters = counters;
         this.catchUpRate = catchUpRate;
+        this.limits = node.queues().placement().limits();
     }
 
     /** The lane to one of a follower's loops, counted modulo how many it has. */

@@ -48,7 +48,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aNewLeaderWaitsOneSecondForAConnectedNode() throws IOException {
+    void aNewLeaderWaitsOneSecondForANodeOfAnEarlierRelease() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         Client late = test.connect(2);
         late.subscribe(2, false);

@@ -245,7 +245,7 @@ class OutboxTest {
     void aCongestedHomeTellsWhatItHasReceivedAndWithholdsCredit() {
         publish(RECEIVER, declare());
         QueueHost host = new QueueHost(
-                node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), new VisitingOrigins(loop), () -> {});
+                node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), new VisitingOrigins(loop), new Visitors());
         BatchReader answers = new BatchReader(RECEIVER);
         node.broker().memory().limit(0);
         loop.run(() -> {
@@ -274,7 +274,12 @@ class OutboxTest {
         for (Incarnation meant : List.of(new Incarnation(RECEIVER.node(), RECEIVER.number() - 1), RECEIVER)) {
             publish(meant, id);
             QueueHost host = new QueueHost(
-                    node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), new VisitingOrigins(loop), () -> {});
+                    node.broker(),
+                    "n1",
+                    loop,
+                    List.of(BasicFormat.INSTANCE),
+                    new VisitingOrigins(loop),
+                    new Visitors());
             if (meant.equals(RECEIVER)) {
                 loop.run(() -> host.received(sent.remove()));
                 node.settle();

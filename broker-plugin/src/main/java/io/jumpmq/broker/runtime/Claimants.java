@@ -1,0 +1,25 @@
+package io.jumpmq.broker.runtime;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.node.NodeId;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * The nodes and routers whose claims to deliveries this node's leaders respect: all that have not failed. The catalog
+ * records the failure of a member. A router has failed when its lanes have closed. Any thread.
+ */
+public final class Claimants {
+    /** How long a leader waits for a resumption before it requests one, and between its requests. */
+    public static final long REQUEST_MILLIS = 1_000;
+
+    private Claimants() {}
+
+    /** A member's lanes do not count: they open some time after its start, and outlast a power loss. */
+    public static Set<NodeId> of(Catalog catalog, Set<NodeId> visitors) {
+        Set<NodeId> nodes = new HashSet<>(visitors);
+        nodes.addAll(catalog.startedMembers());
+        catalog.cluster().availability().down().forEach(nodes::remove);
+        return nodes;
+    }
+}

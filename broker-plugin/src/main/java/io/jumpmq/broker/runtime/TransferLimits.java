@@ -1,0 +1,16 @@
+package io.jumpmq.broker.runtime;
+
+/**
+ * The sizes of reads and windows in replication and failover. They are no settings: simulations choose small ones, so
+ * that a few messages reach them.
+ *
+ * @param readMessages the most messages in one read for a catch-up or a resumption
+ * @param readBytes the most bytes in such a read
+ * @param catchUpBytes how much of a catch-up may be in flight on a lane
+ * @param laneBytes with this much unflushed on a lane, a follower that is not awaited gets no more new messages and
+ *     catches up later. With half of it, publishers to queues that await the follower pause
+ * @param publishBytes with more of a loop's publishes to a queue unanswered, its publishers wait until half is answered
+ */
+public record TransferLimits(int readMessages, int readBytes, int catchUpBytes, int laneBytes, int publishBytes) {
+    public static final TransferLimits DEFAULT = new TransferLimits(1_024, 256 << 10, 1 << 20, 16 << 20, 4 << 20);
+}

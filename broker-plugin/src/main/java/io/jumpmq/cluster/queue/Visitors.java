@@ -1,0 +1,59 @@
+package io.jumpmq.cluster.queue;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.runtime.Claimants;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/** The lanes by which other nodes and routers reach the queues on this node. Any thread. */
+final class Visitors {
+    /** A member that knows this catalog version also knows {@link Numbers#RESUMPTION_REQUEST}. */
+    private static final int REQUESTS_CATALOG_VERSION = 5;
+
+    private record Visit(Incarnation peer, QueueHost host) {}
+
+    private final Map<NodeId, List<Visit>> visits = new ConcurrentHashMap<>();
+
+    void add(Incarnation peer, QueueHost host) {
+        visits.merge(
+                peer.node(),
+                List.of(new Visit(peer, host)),
+                (known, added) -> Stream.concat(known.stream(), added.stream()).toList());
+    }
+
+    void remove(Incarnation peer, QueueHost host) {
+        visits.computeIfPresent(peer.node(), (unused, known) -> {
+            List<Visit> rest =
+                    known.stream().filter(visit -> visit.host != host).toList();
+            return rest.isEmpty() ? null : rest;
+        });
+    }
+
+    Set<NodeId> nodes() {
+        return Set.copyOf(visits.keySet());
+    }
+
+    /** Whether a peer is among the {@link Claimants}, and has not restarted. */
+    boolean isClaimant(Catalog catalog, Incarnation peer) {
+        return Claimants.of(catalog, nodes()).contains(peer.node())
+                && of(peer.node()).stream().noneMatch(visit -> peer.endedBefore(visit.peer));
+    }
+
+    /** Sends a {@link Numbers#RESUMPTION_REQUEST} on each lane of a peer, and returns whether the peer knows it. */
+    boolean requestResumption(Catalog catalog, NodeId peer, long storeId) {
+        boolean isKnown = catalog.cluster().versionOf(peer) >= REQUESTS_CATALOG_VERSION;
+        for (Visit visit : of(peer)) {
+            isKnown |= visit.host.requestResumption(storeId);
+        }
+        return isKnown;
+    }
+
+    private List<Visit> of(NodeId peer) {
+        return visits.getOrDefault(peer, List.of());
+    }
+}
