@@ -9,6 +9,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.MessageStore;
+import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.SimulatedLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
@@ -57,6 +58,8 @@ final class ClusteredNode {
     private SimulatedDisks disks;
     private @Nullable Run run;
     private int loops = 1;
+    private TransferLimits limits = TransferLimits.DEFAULT;
+    private long segmentBytes = SimulatedStore.SEGMENT;
     private Duration flushEvery = Duration.ZERO;
     private Consumer<Catalog> observer = catalog -> {};
 
@@ -139,6 +142,12 @@ final class ClusteredNode {
     /** The number of event loops from the next start on. */
     void loops(int count) {
         loops = count;
+    }
+
+    /** Sets the internal limits from the next start on. */
+    void limits(TransferLimits newLimits, long newSegmentBytes) {
+        limits = newLimits;
+        segmentBytes = newSegmentBytes;
     }
 
     /** Sets {@code store.sync = interval} from the next start on. */
@@ -236,7 +245,7 @@ final class ClusteredNode {
         boolean drained;
 
         Run() throws IOException {
-            NodeStorage opened = disks.open(simulation, flushEvery);
+            NodeStorage opened = disks.open(simulation, flushEvery, segmentBytes);
             Links its = links.join(place, opened.incarnation());
             storage = new Storage(opened, its);
             List<ClusterQueues> queues = new ArrayList<>();
@@ -246,7 +255,8 @@ final class ClusteredNode {
                                 opened.incarnation(),
                                 eventLoops,
                                 List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE),
-                                new RoutedLinks(its, loop -> routes)));
+                                new RoutedLinks(its, loop -> routes),
+                                limits));
                         return queues.get(0);
                     }));
             queues.get(0).serve(node.broker(), name());

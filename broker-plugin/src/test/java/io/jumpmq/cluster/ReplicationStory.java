@@ -5,11 +5,14 @@ import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.RefusedCommandException;
+import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Story;
 import io.jumpmq.store.SimulatedDisks;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,10 +37,12 @@ final class ReplicationStory extends Story {
     private enum Event {
         CRASH,
         PAUSE,
+        STALL,
         CUT,
         ISOLATION,
         BROKEN_LANES,
         STALLED_DISK,
+        FROZEN_DISK,
         FULL_DISK,
         DAMAGE,
         WIPE,
@@ -77,13 +82,16 @@ final class ReplicationStory extends Story {
             }
         }
         events.add(random.nextBoolean() ? Event.CRASH : Event.HAND_OVER);
-        cluster.start(random.nextInt(3) > 0 ? 3 : 4 + random.nextInt(2), node -> {});
+        cluster.start(pick(List.of(3, 3, 3, 3, 4, 5, 5)), this::chooseLimits);
         cluster.brokers.network().faults(new SimulatedNetwork.Faults(pick(List.of(0, 0, 5, 30)), 0, 0));
         declareQueues();
         victim = pick(cluster.nodes());
         for (int i = 0; i < STEPS; i++) {
             step();
             passTime();
+        }
+        if (!hasWiped) {
+            checkMajority();
         }
         cluster.healAndCheck();
     }
@@ -99,6 +107,21 @@ final class ReplicationStory extends Story {
 
     private boolean oneIn(int times) {
         return random.nextInt(times) == 0;
+    }
+
+    /** Mostly so small that a backlog takes several reads, windows and segments. */
+    private void chooseLimits(ClusteredNode node) {
+        TransferLimits limits = oneIn(5)
+                ? TransferLimits.DEFAULT
+                : new TransferLimits(
+                        powerOfTwo(0, 3), powerOfTwo(6, 16), powerOfTwo(6, 16), powerOfTwo(11, 17), powerOfTwo(10, 16));
+        int segmentBytes = powerOfTwo(13, 16);
+        cluster.trace(node.name() + " has " + limits + " and segments of " + segmentBytes);
+        node.limits(limits, segmentBytes);
+    }
+
+    private int powerOfTwo(int lowest, int highest) {
+        return 1 << random.nextInt(lowest, highest + 1);
     }
 
     // The queues.
@@ -137,7 +160,7 @@ final class ReplicationStory extends Story {
         if (oneIn(4)) {
             arguments.put("x-single-active-consumer", true);
         }
-        if (oneIn(5)) {
+        if (oneIn(2)) {
             arguments.put("x-quorum-initial-group-size", 5);
         }
         if (oneIn(3)) {
@@ -283,6 +306,7 @@ final class ReplicationStory extends Story {
         switch (event) {
             case CRASH -> crash(node);
             case PAUSE -> faults.pause(node);
+            case STALL -> stall(node);
             case CUT -> {
                 boolean outward = oneIn(2);
                 faults.cut(outward ? node : other, outward ? other : node);
@@ -290,6 +314,7 @@ final class ReplicationStory extends Story {
             case ISOLATION -> faults.isolate(node);
             case BROKEN_LANES -> faults.breakLanes(node, other);
             case STALLED_DISK -> faults.stallDisk(node);
+            case FROZEN_DISK -> faults.freezeDisk(node);
             case FULL_DISK -> {
                 faults.fillDisk(node);
                 publishers.forEach(publisher -> publisher.publish(20_000, true));
@@ -301,6 +326,31 @@ final class ReplicationStory extends Story {
             case MEMBERS -> changeMembers(queue, node, other);
             case MOVE -> ask(node, new Command.MoveQueue(VHOST, queue.name, other.id()));
         }
+    }
+
+    private void stall(ClusteredNode node) {
+        long millis = random.nextInt(200, 2_500);
+        if (oneIn(2)) {
+            cluster.faults.stall(node, millis);
+        } else {
+            cluster.faults.stall(node, pick(node.broker().loops()), millis);
+        }
+    }
+
+    /** A node that may have lost data belongs to the minority. A full queue is skipped, since it confirms nothing. */
+    private void checkMajority() throws IOException {
+        if (events.contains(Event.CRASH) && oneIn(2)) {
+            cluster.nodes().stream().filter(ClusteredNode::isUp).forEach(cluster.faults::crash);
+        }
+        boolean mayHaveLostData = counts.of("restored images") + counts.of("damaged records") > 0;
+        List<ClusteredNode> nodes = new ArrayList<>(cluster.nodes());
+        Collections.rotate(nodes, random.nextInt(nodes.size()));
+        nodes.sort(Comparator.comparing((ClusteredNode node) -> !(mayHaveLostData && node == victim))
+                .thenComparing(node -> !cluster.faults.affects(node)));
+        new MajorityCheck(cluster, nodes.subList(0, (nodes.size() - 1) / 2), counts)
+                .run(cluster.queues().stream()
+                        .filter(queue -> queue.isQuorum && !queue.refusesPublishes)
+                        .toList());
     }
 
     private void crash(ClusteredNode node) {
@@ -344,7 +394,7 @@ final class ReplicationStory extends Story {
         if (!hasWiped && oneIn(2)) {
             hasWiped = true;
             cluster.faults.wipe(victim);
-            cluster.trace("add " + cluster.add(node -> {}).name());
+            cluster.trace("add " + cluster.add(this::chooseLimits).name());
         }
     }
 

@@ -62,7 +62,12 @@ public final class SimulatedDisks {
 
     /** Opens a store that flushes at this interval; zero: before each confirm. */
     public SimulatedStore open(Simulation simulation, Duration flushEvery) throws IOException {
-        return new SimulatedStore(simulation, catalog, messages, consensus, flushEvery);
+        return open(simulation, flushEvery, SimulatedStore.SEGMENT);
+    }
+
+    /** The same with segments of another size. */
+    public SimulatedStore open(Simulation simulation, Duration flushEvery, long segmentBytes) throws IOException {
+        return new SimulatedStore(simulation, catalog, messages, consensus, flushEvery, segmentBytes);
     }
 
     /** Where a store that was opened here keeps its catalog. */

@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A store on simulated disks. What its threads do are steps of a simulation, so that the power may go after any. */
 public final class SimulatedStore implements NodeStorage {
-    static final long SEGMENT = 64 << 10;
+    public static final long SEGMENT = 64 << 10;
 
     private static final int LOOPS = 3;
     private static final long CONNECTION_BYTES = 16 << 20;
@@ -93,7 +93,7 @@ public final class SimulatedStore implements NodeStorage {
     /** Opens what is on these disks. */
     public SimulatedStore(Simulation simulation, SimulatedDisk catalogDisk, SimulatedDisk messageDisk)
             throws IOException {
-        this(simulation, catalogDisk, messageDisk, new SimulatedDisk(), Duration.ZERO);
+        this(simulation, catalogDisk, messageDisk, new SimulatedDisk(), Duration.ZERO, SEGMENT);
     }
 
     /** One of a node that may belong to a cluster. */
@@ -102,7 +102,8 @@ public final class SimulatedStore implements NodeStorage {
             SimulatedDisk catalogDisk,
             SimulatedDisk messageDisk,
             SimulatedDisk consensusDisk,
-            Duration flushEvery)
+            Duration flushEvery,
+            long segmentBytes)
             throws IOException {
         this.simulation = simulation;
         this.messageDisk = messageDisk;
@@ -112,7 +113,10 @@ public final class SimulatedStore implements NodeStorage {
                 new StoreSettings(4 << 20, flushEvery, 0, 1 << 20, StoreSettings.OnDamage.QUARANTINE),
                 List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE),
                 new DiskStore.Environment(
-                        SEGMENT, (what, failure) -> tasks(what), simulation.nowMillis(), () -> nanos += TICK_NANOS),
+                        segmentBytes,
+                        (what, failure) -> tasks(what),
+                        simulation.nowMillis(),
+                        () -> nanos += TICK_NANOS),
                 this::failed);
         threads = new SteppedThreads(store.messages());
     }

@@ -52,7 +52,8 @@ final class SteppedReplica implements LogListener, LoopThread {
     private SteppedReplica(SimulatedDisk catalog, SimulatedDisk disk, Duration flushEvery) throws IOException {
         this.catalog = catalog;
         this.disk = disk;
-        store = new SimulatedStore(Simulation.inOrder(0), catalog, disk, new SimulatedDisk(), flushEvery);
+        store = new SimulatedStore(
+                Simulation.inOrder(0), catalog, disk, new SimulatedDisk(), flushEvery, SimulatedStore.SEGMENT);
         log = store.messages().open(QUEUE, loop, this);
         store.begin(CATALOG);
         settle();

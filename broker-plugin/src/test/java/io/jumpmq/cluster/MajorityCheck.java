@@ -1,0 +1,54 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.cluster.failover.FailoverQueue;
+import io.jumpmq.simulation.EventCounts;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Liveness: while a minority of the nodes keeps its faults, each quorum queue with a majority on the others serves. */
+record MajorityCheck(ReplicatedCluster cluster, List<ClusteredNode> faulty, EventCounts counts) {
+    /** Clients wait this long for a leader. */
+    private static final long LIMIT_MILLIS = FailoverQueue.TIMEOUT_MILLIS;
+
+    void run(List<QueueHistory> queues) throws IOException {
+        cluster.trace("heal all but " + faulty.stream().map(ClusteredNode::name).toList());
+        cluster.faults.healExcept(faulty);
+        for (QueueHistory queue : queues) {
+            Map<ClusteredNode, QueueClient> publishers = new LinkedHashMap<>();
+            cluster.await(
+                    "a majority serves " + queue.name,
+                    LIMIT_MILLIS,
+                    () -> !hasMajority(queue) || serves(queue, publishers));
+            publishers.values().forEach(QueueClient::close);
+        }
+    }
+
+    /** A queue that is still growing has promised fewer copies, and may need a particular replica. */
+    private boolean hasMajority(QueueHistory queue) {
+        ReplicaSet set = queue.set();
+        long lost =
+                faulty.stream().filter(node -> queue.hasReplicaOn(node.id())).count();
+        return lost < set.minimum() && set.replicas().size() - lost >= set.minimum();
+    }
+
+    /** One node suffices: the cluster may have excluded the healthy end of a cut link. */
+    private boolean serves(QueueHistory queue, Map<ClusteredNode, QueueClient> publishers) {
+        publishers.values().removeIf(client -> !client.isOpen());
+        for (ClusteredNode node : cluster.nodes()) {
+            if (faulty.contains(node) || !node.hasBegun()) {
+                continue;
+            }
+            QueueClient client = publishers.computeIfAbsent(node, unused -> cluster.connect(node, queue));
+            if (!client.confirmed.isEmpty()) {
+                counts.add("majorities that served", faulty.stream().anyMatch(cluster.faults::affects) ? 1 : 0);
+                return true;
+            } else if (client.isAnswered()) {
+                client.publish(1);
+            }
+        }
+        return false;
+    }
+}
