@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * What was set, and where nothing was, what holds then. Of several sources the later ones count: files, advanced.config,
- * environment, command line.
+ * What was set, and where nothing was, what holds then. Of several sources the later ones count: files,
+ * advanced.config, environment, command line.
  */
 public final class Settings {
     /** Sorts 2 before 10. */

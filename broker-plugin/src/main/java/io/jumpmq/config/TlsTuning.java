@@ -32,7 +32,8 @@ public record TlsTuning(
                         prefix + ".depth",
                         Kind.wholeNumber(0, 255),
                         10,
-                        "The maximum number of intermediate certificates between a peer's certificate and the root CA."),
+                        "The maximum number of intermediate certificates between a peer's certificate and the"
+                                + " root CA."),
                 new Option<>(
                         prefix + ".partial_chain",
                         Kind.truth(),

@@ -79,7 +79,7 @@ public record ResourceServer(
         return Stream.concat(withoutPrefix(listed, scopePrefix), requested);
     }
 
-    /** The values at a path. A dot belongs to a claim's name if it is escaped, or if that name is a URL, as at Auth0. */
+    /** The values at a path. A dot belongs to a claim's name if it is escaped, or if that name is a URL (Auth0). */
     private static Stream<Object> at(@Nullable Object node, String path) {
         if (node instanceof List<?> list) {
             return list.stream().flatMap(element -> at(element, path));
