@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.flow.Congestion;
@@ -190,7 +191,8 @@ final class OverviewResources {
     }
 
     private Object clusterTags() {
-        return Json.node(node.broker().catalog().globalParameters().getOrDefault("cluster_tags", "{}"));
+        JsonNode tags = Json.node(node.broker().catalog().globalParameters().getOrDefault("cluster_tags", "{}"));
+        return tags.isObject() ? tags : Map.of(); // RabbitMQ exports an empty list if there are none.
     }
 
     private Map<String, Long> drops() {

@@ -42,7 +42,6 @@ final class DefinitionExport {
         return Call.await(node.broker().commands().look(catalog -> {
             Map<String, @Nullable Object> all = versions();
             all.put("rabbitmq_definition_format", "cluster");
-            all.put("original_cluster_name", node.clusterName());
             List<Map<String, @Nullable Object>> users = new ArrayList<>();
             List<Map<String, @Nullable Object>> permissions = new ArrayList<>();
             List<Map<String, @Nullable Object>> topics = new ArrayList<>();
