@@ -269,7 +269,9 @@ public final class CatalogActor implements CatalogLog.Machine {
 
     private CatalogLog.Batch batch(List<Command> commands, String user, boolean awaited) {
         List<Command> placed = new ArrayList<>(commands);
-        placed.replaceAll(command -> command instanceof Command.DeclareQueue queue ? withDefaults(queue) : command);
+        placed.replaceAll(command -> command instanceof Command.DeclareQueue queue
+                ? withDefaults(ElasticArguments.typed(queue, catalog))
+                : command);
         return new CatalogLog.Batch(placed, user, awaited, loop.wallMillis());
     }
 

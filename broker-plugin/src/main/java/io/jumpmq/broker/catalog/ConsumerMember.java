@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A consumer's arguments {@code x-member-id} and {@code x-weight}. Only an elastic queue reads them. */
 public final class ConsumerMember {
-    private static final String ID = "x-member-id";
-    private static final String WEIGHT = "x-weight";
+    static final String ID = "x-member-id";
+    static final String WEIGHT = "x-weight";
 
     private ConsumerMember() {}
 
@@ -34,7 +34,7 @@ public final class ConsumerMember {
         Object weight = arguments.apply(WEIGHT);
         return new MemberOptions(
                 id == null ? null : id(id, queue),
-                weight == null ? MemberOptions.DEFAULT.weight() : weight(weight, queue),
+                weight == null ? MemberOptions.DEFAULT.weight() : weight(TextValues.parse(weight), queue),
                 0);
     }
 

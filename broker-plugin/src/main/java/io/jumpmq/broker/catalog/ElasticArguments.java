@@ -6,6 +6,7 @@ import io.jumpmq.broker.elastic.ElasticSettings;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
 import io.jumpmq.value.ShortString;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,28 @@ final class ElasticArguments {
     private ElasticArguments(Change.QueueDeclared declared, EffectivePolicy policy) {
         this.given = new ArgumentReader(declared, NAMES);
         this.policy = policy;
+    }
+
+    /**
+     * Converts the booleans and numbers that a declaration gives as text. This happens before the command enters the
+     * log, so nodes of all releases decide it alike. A plain queue that was stored with such text still matches it.
+     */
+    static Command.DeclareQueue typed(Command.DeclareQueue declare, Catalog catalog) {
+        FieldTable arguments = declare.arguments();
+        VirtualHost vhost = catalog.vhost(declare.vhost());
+        QueueRecord existing = vhost == null ? null : vhost.queue(declare.name());
+        if (!arguments.has(ELASTIC)
+                || (existing != null
+                        && !existing.isElastic()
+                        && Inequivalence.same(arguments, existing.arguments(), ELASTIC))) {
+            return declare;
+        }
+        for (String name : NAMES) {
+            if (arguments.get(name) instanceof LongString text && !name.equals(HEADER) && !name.equals(PROPERTY)) {
+                arguments = arguments.with(name, TextValues.parse(text));
+            }
+        }
+        return declare.with(arguments);
     }
 
     /** A value of the wrong type counts too, so that it is refused instead of giving a plain queue. */

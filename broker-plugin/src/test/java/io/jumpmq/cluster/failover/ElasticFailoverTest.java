@@ -232,7 +232,7 @@ class ElasticFailoverTest extends FailoverScenario {
         expectRefusal("x-weight", 10_001, "got 10001");
         expectRefusal("x-weight", (1L << 32) + 1, "got 4294967297");
         expectRefusal("x-weight", 1.5, "another type");
-        expectRefusal("x-weight", "2", "another type");
+        expectRefusal("x-weight", "two", "another type");
         expectRefusal("x-member-id", 7, "expected a string");
         expectRefusal("x-member-id", "", "1 to 255 bytes, got 0");
         expectRefusal("x-member-id", "é".repeat(128), "got 256");

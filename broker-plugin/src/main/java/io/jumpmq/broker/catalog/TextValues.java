@@ -1,0 +1,20 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.value.LongString;
+import java.util.regex.Pattern;
+
+/** Reads booleans and integers that arrive as text, as from annotations, connection strings and Terraform. */
+final class TextValues {
+    private static final Pattern INTEGER = Pattern.compile("-?[0-9]{1,18}");
+
+    private TextValues() {}
+
+    /** The boolean or the integer that a text spells; any other value as it is. */
+    static Object parse(Object value) {
+        String text = value instanceof LongString ? value.toString() : "";
+        if (text.equalsIgnoreCase("true") || text.equalsIgnoreCase("false")) {
+            return Boolean.valueOf(text);
+        }
+        return INTEGER.matcher(text).matches() ? Long.valueOf(text) : value;
+    }
+}
