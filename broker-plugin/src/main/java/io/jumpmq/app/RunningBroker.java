@@ -16,6 +16,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.management.api.IgnoredSettingsLog;
 import io.jumpmq.management.api.QueueEventLog;
 import io.jumpmq.management.api.ReplicationLog;
 import io.jumpmq.management.metrics.AlarmLog;
@@ -95,6 +96,7 @@ final class RunningBroker implements AutoCloseable {
         this.watchdog =
                 new Watchdog(node, store, cluster, settings.cluster != null && settings.cluster.pausesInMinority());
         node.broker().listen(new ReplicationLog(node));
+        IgnoredSettingsLog.follow(node.broker());
         node.broker().queues().reportTo(QueueEventLog::log);
         this.pluginsDirectory = settings.pluginsDirectory;
         this.authenticator = settings.authenticator(node.broker(), guard);

@@ -22,6 +22,7 @@ import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.runtime.QueueRegistry;
 import io.jumpmq.plugin.ExchangeType;
+import io.jumpmq.value.FieldTable;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
@@ -174,6 +175,11 @@ public final class Broker {
         listeners.add(listener);
     }
 
+    /** See {@link BrokerListener#consuming}. */
+    public void consuming(QueueRecord queue, FieldTable arguments, boolean autoAck) {
+        listeners.forEach(listener -> listener.consuming(queue, arguments, autoAck));
+    }
+
     /** Sets the format of the firehose's copies, for not every format can hold their headers. Before clients connect. */
     public void traceIn(MessageFormat format) {
         traceFormat = format;
@@ -191,6 +197,11 @@ public final class Broker {
         public QueuePort queueDeclared(QueueRecord queue) {
             listeners.forEach(listener -> listener.queueDeclared(queue));
             return queues.declared(queue);
+        }
+
+        @Override
+        public void applied(Change change) {
+            listeners.forEach(listener -> listener.applied(change));
         }
 
         @Override

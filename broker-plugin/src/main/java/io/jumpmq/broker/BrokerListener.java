@@ -1,9 +1,17 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.value.FieldTable;
 
-/** Told of new queues, and of what ends connections. On the catalog's loop. */
+/** Follows the catalog, on the catalog's loop, and this node's consumers. */
 public interface BrokerListener {
+    /** Follows each change of the catalog. */
+    default void applied(Change change) {}
+
+    /** A client of this node asks to consume. Called on its connection's loop. */
+    default void consuming(QueueRecord queue, FieldTable arguments, boolean autoAck) {}
+
     /** A queue was declared, on any node. */
     default void queueDeclared(QueueRecord queue) {}
 

@@ -353,6 +353,7 @@ public final class Catalog {
             } catch (RuntimeException e) {
                 throw new InapplicableException(change, index, e);
             }
+            observer.applied(change);
             index++;
         }
     }

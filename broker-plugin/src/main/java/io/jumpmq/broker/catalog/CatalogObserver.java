@@ -23,6 +23,9 @@ public interface CatalogObserver {
     /** A user is gone, and should not stay connected. */
     void userDeleted(String user);
 
+    /** Follows each change, after the calls above. */
+    default void applied(Change change) {}
+
     /** Of a catalog that is only tried out: its queues run nowhere. */
     CatalogObserver NONE = new CatalogObserver() {
         @Override

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Answer;
@@ -71,7 +72,7 @@ public final class BindingResources {
                     "/bindings/{vhost}/e/{source}/" + (kind == DestinationKind.QUEUE ? "q" : "e") + "/{destination}";
             routes.get(between, call -> list(call, List.of(call.visibleVhost()), between(call, kind)))
                     .post(between, call -> requireBindable(call, call.vhost(), kind), call -> bind(call, kind))
-                    .get(between + "/{key}", call -> Listing.of(call, document(one(call, kind))))
+                    .get(between + "/{key}", call -> Listing.of(call, document(call, one(call, kind))))
                     .delete(between + "/{key}", call -> unbind(call, kind));
         }
     }
@@ -111,7 +112,7 @@ public final class BindingResources {
                         .thenComparing(Change.BindingAdded::destination)
                         .thenComparing(Change.BindingAdded::key),
                 binding -> binding.source() + '\0' + binding.destination() + '\0' + binding.key(),
-                BindingResources::document);
+                binding -> document(call, binding));
     }
 
     private Change.BindingAdded one(Call call, DestinationKind kind) {
@@ -174,8 +175,9 @@ public final class BindingResources {
         return PropertiesKey.escaped(text).replace("+", "%20").replace("%7E", "~");
     }
 
-    private static Map<String, @Nullable Object> document(Change.BindingAdded binding) {
+    private static Map<String, @Nullable Object> document(Call call, Change.BindingAdded binding) {
         Map<String, @Nullable Object> map = definition(binding);
+        Documents.ignored(map, IgnoredSettings.ofBinding(call.broker().catalog(), binding));
         map.put("properties_key", PropertiesKey.of(binding.key(), binding.arguments()));
         return map;
     }

@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Answer;
@@ -403,6 +404,7 @@ final class ConnectionResources {
         map.put("active", consumer.active());
         map.put("activity_status", consumer.active() ? "up" : "waiting");
         map.put("arguments", Json.of(consumer.arguments()));
+        Documents.ignored(map, IgnoredSettings.ofConsumer(consumer.queue(), consumer.arguments()));
         map.put("channel_details", channel);
         return map;
     }

@@ -4,6 +4,8 @@ import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.EffectivePolicy;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.Gone;
+import io.jumpmq.broker.catalog.IgnoredSetting;
+import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.management.http.Json;
@@ -14,6 +16,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
@@ -79,13 +82,38 @@ public final class Documents {
         return map;
     }
 
-    /** Which policies count for a queue or an exchange. */
-    static void policies(Map<String, @Nullable Object> document, EffectivePolicy policy) {
+    /** Adds the field {@code ignored_settings} if there are any, and returns the document. */
+    static Map<String, @Nullable Object> ignored(Map<String, @Nullable Object> document, List<IgnoredSetting> ignored) {
+        if (!ignored.isEmpty()) {
+            document.put(
+                    "ignored_settings", ignored.stream().map(Documents::setting).toList());
+        }
+        return document;
+    }
+
+    private static Map<String, @Nullable Object> setting(IgnoredSetting setting) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("key", setting.key());
+        map.put("policy", setting.policy());
+        map.put("reason", setting.reason());
+        return map;
+    }
+
+    /** A queue's policies, their keys that are in effect, and the keys and arguments that are not. */
+    static void policies(Map<String, @Nullable Object> document, QueueRecord queue) {
+        EffectivePolicy policy = queue.policy();
+        List<IgnoredSetting> ignored = IgnoredSettings.of(queue);
+        Map<String, Object> effective = new LinkedHashMap<>(policy.definition());
+        ignored.stream()
+                .filter(setting -> setting.policy() != null)
+                .map(IgnoredSetting::key)
+                .forEach(effective::remove);
         document.put("policy", policy.policy() == null ? null : policy.policy().name());
         document.put(
                 "operator_policy",
                 policy.operatorPolicy() == null ? null : policy.operatorPolicy().name());
-        document.put("effective_policy_definition", PolicyResources.shown(policy.definition()));
+        document.put("effective_policy_definition", effective);
+        ignored(document, ignored);
     }
 
     public static Map<String, @Nullable Object> user(User user) {

@@ -7,6 +7,7 @@ import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
@@ -101,6 +102,7 @@ final class ExchangeResources {
                 exchange.policy().policy() == null
                         ? null
                         : exchange.policy().policy().name());
+        Documents.ignored(map, IgnoredSettings.of(exchange));
         QueueRecord holding = exchange.holdingQueue();
         if (holding != null) {
             map.put("holding_queue", holding.name());

@@ -1,9 +1,11 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.value.FieldTable;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Recognises queues and policies that ask for replicas which they will not get. They are accepted with a warning. */
@@ -13,6 +15,12 @@ public final class MissingReplicas {
     private static final String NO_MIRRORS = " has no effect; classic queues are not replicated: use a quorum queue";
 
     private MissingReplicas() {}
+
+    /** Whether this class has its own warning for an ignored setting. */
+    public static boolean covers(IgnoredSetting setting) {
+        return Set.of("x-ha-policy", "ha-mode", "ha-params", "initial-cluster-size")
+                .contains(setting.key());
+    }
 
     /**
      * The warning for a queue.

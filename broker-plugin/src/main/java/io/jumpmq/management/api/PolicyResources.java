@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Answer;
@@ -16,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** {@code /policies} and {@code /operator-policies}. */
 public final class PolicyResources {
@@ -34,7 +36,7 @@ public final class PolicyResources {
                 .get(path + "/{vhost}", call -> list(call, List.of(call.visibleVhost()), operator))
                 .get(path + "/{vhost}/{name}", call -> {
                     Policy policy = one(call, operator);
-                    return Listing.of(call, Documents.policy(call.at("vhost"), policy));
+                    return Listing.of(call, document(call.at("vhost"), policy));
                 })
                 .put(path + "/{vhost}/{name}", call -> require(call, operator), call -> put(call, operator))
                 .delete(path + "/{vhost}/{name}", call -> {
@@ -65,7 +67,7 @@ public final class PolicyResources {
                 all,
                 Comparator.comparing(InVhost::vhost).thenComparing(one -> one.policy.name()),
                 one -> one.policy.name(),
-                one -> Documents.policy(one.vhost, one.policy));
+                one -> document(one.vhost, one.policy));
     }
 
     private static Policy one(Call call, boolean operator) {
@@ -137,5 +139,9 @@ public final class PolicyResources {
             return value.valueStream().map(JsonNode::textValue).collect(Collectors.joining(","));
         }
         throw HttpError.badRequest("Validation failed\n\n" + key + " cannot be " + value + "\n");
+    }
+
+    private static Map<String, @Nullable Object> document(String vhost, Policy policy) {
+        return Documents.ignored(Documents.policy(vhost, policy), IgnoredSettings.of(policy));
     }
 }

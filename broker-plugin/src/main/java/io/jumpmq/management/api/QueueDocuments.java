@@ -149,7 +149,7 @@ final class QueueDocuments {
         map.put("consumer_capacity", figures.consumers() == 0 ? 0 : 1);
         map.put("exclusive_consumer_tag", null);
         map.put("single_active_consumer_tag", queue.settings().singleActiveConsumer() ? figures.activeTag() : null);
-        Documents.policies(map, queue.policy());
+        Documents.policies(map, queue);
         if (queue.settings().quorum()) {
             addDeliveryLimit(map, queue);
         }

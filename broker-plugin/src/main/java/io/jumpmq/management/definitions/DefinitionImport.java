@@ -7,6 +7,8 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.IgnoredSetting;
+import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -316,6 +318,13 @@ final class DefinitionImport {
             commands.add(element.place, new Command.SetMemberWeights(element.vhost(), name, weights));
         }
         MissingReplicas.of(arguments, nodes).ifPresent(element::warn);
+        warn(element, IgnoredSettings.ofQueue(arguments));
+    }
+
+    private static void warn(Element element, List<IgnoredSetting> ignored) {
+        ignored.stream()
+                .filter(setting -> !MissingReplicas.covers(setting))
+                .forEach(setting -> element.warn(setting.toString()));
     }
 
     private void addExchange(Element element, Fields fields) {
@@ -328,6 +337,7 @@ final class DefinitionImport {
             element.skip("unsupported exchange type " + routingType + ": no plugin provides it");
             return;
         }
+        warn(element, IgnoredSettings.ofExchange(type, routingType, fields.table("arguments")));
         element.add(new Command.DeclareExchange(
                 element.vhost(),
                 name,

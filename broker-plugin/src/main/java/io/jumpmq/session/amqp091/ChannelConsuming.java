@@ -123,6 +123,7 @@ final class ChannelConsuming {
                 prefetch.isLimited(),
                 ConsumerPriority.of(consume.arguments(), queue),
                 ConsumerMember.of(consume.arguments()::get, queue));
+        connection.context().broker().consuming(queue, consume.arguments(), consume.noAck());
         Method answer = consume.nowait() ? null : new Method.BasicConsumeOk(tag);
         Receiver<ConsumeOutcome> outcomes =
                 connection.awaiting(channel.number(), outcome -> onOutcome(tag, queue, outcome, answer));

@@ -127,6 +127,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 true,
                 ConsumerProperties.priority(link),
                 ConsumerProperties.member(link, record));
+        session.connection().context().broker().consuming(record, FieldTable.EMPTY, presettled);
         this.subscribed = session.connection().awaited(() -> {});
         this.number = queue.subscribe(loop, terms, this);
         this.credit = new LinkCredit(link, (count, drain) -> queue.credit(loop, this.number, count, drain));

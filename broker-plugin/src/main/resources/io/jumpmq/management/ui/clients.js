@@ -3,6 +3,7 @@
 import { figures } from "./columns.js";
 import { h, patch } from "./dom.js";
 import { bytes, count, dateTime, rate } from "./format.js";
+import { ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
 import { attempt, badge, card, confirmByName, facts, jsonText, notice, table } from "./parts.js";
 import { href } from "./routes.js";
@@ -56,7 +57,7 @@ const CHANNEL = { title: "Channel", sort: "channel_details.name", cell: c => cha
 const CLIENT = clientColumn("channel_details.", c => c.channel_details);
 const USER = { title: "User", minor: true, sort: "channel_details.user", cell: c => c.channel_details?.user };
 const SUBSCRIPTION = [
-    { title: "Consumer tag", sort: "consumer_tag", cell: c => c.consumer_tag },
+    { title: "Consumer tag", sort: "consumer_tag", cell: c => [c.consumer_tag, ignoredNotes(c)] },
     { title: "Active", minor: true, cell: c => (c.active ? "yes" : "waiting") },
     { title: "Ack required", minor: true, cell: c => (c.ack_required ? "yes" : "no") },
     { title: "Prefetch", numeric: true, minor: true, cell: c => count(c.prefetch_count) },

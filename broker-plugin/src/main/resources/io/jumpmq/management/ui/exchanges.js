@@ -6,6 +6,7 @@ import { drawLines, growth, spanChoice } from "./charts.js";
 import { figures } from "./columns.js";
 import { h, patch } from "./dom.js";
 import { count, rate } from "./format.js";
+import { ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
 import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, jsonText, notice, textInput } from "./parts.js";
 import { publishForm } from "./publish.js";
@@ -116,6 +117,7 @@ function declareForm(view) {
 export function exchangePage(view) {
     const [vhost, name] = view.names;
     const isDefault = name === "amq.default";
+    const warnings = h("div", { class: "banners" });
     const what = h("div");
     const plot = h("div", { class: "plot" });
     const outgoing = h("div");
@@ -125,6 +127,7 @@ export function exchangePage(view) {
     const span = spanChoice(() => view.refresh());
     view.title(isDefault ? shownName("") : name, links);
     view.add(
+        warnings,
         card("Exchange", what),
         h("div", { class: "card" }, span.element, plot),
         card("Outgoing bindings", outgoing, bind),
@@ -137,6 +140,7 @@ export function exchangePage(view) {
     view.live(async () => {
         const exchange = await view.get(["exchanges", vhost, name], span.query());
         const weights = hasRing(exchange);
+        patch(warnings, ignoredNotes(exchange));
         patch(links, weights && h("a", { class: "button", href: href("rings", vhost, name) }, "View ring"));
         patch(
             what,

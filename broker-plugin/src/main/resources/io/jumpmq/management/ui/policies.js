@@ -3,6 +3,7 @@
 import { argumentsEditor } from "./arguments.js";
 import { h, patch } from "./dom.js";
 import { count } from "./format.js";
+import { ignoredNotes } from "./ignored.js";
 import { LIMITS, POLICY } from "./keys.js";
 import { attempt, card, choice, confirmByName, field, folded, form, jsonText, notice, table, textInput } from "./parts.js";
 import { vhostChoice } from "./vhosts.js";
@@ -62,7 +63,7 @@ function section(view, resource, title, addition, known, appliesTo, mayChange) {
         { title: "Pattern", cell: p => h("code", null, p.pattern) },
         { title: "Applies to", minor: true, cell: p => p["apply-to"] },
         { title: "Priority", numeric: true, minor: true, cell: p => count(p.priority) },
-        { title: "Definition", cell: p => jsonText(p.definition) },
+        { title: "Definition", cell: p => [jsonText(p.definition), ignoredNotes(p)] },
         mayChange && {
             title: "Actions",
             cell: p =>

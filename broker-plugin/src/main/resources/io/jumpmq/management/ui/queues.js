@@ -8,6 +8,7 @@ import { figures } from "./columns.js";
 import { h, newId, patch } from "./dom.js";
 import { ElasticMembers } from "./elastic.js";
 import { bytes, count, rate } from "./format.js";
+import { autoAckNote, ignoredNotes } from "./ignored.js";
 import { QUEUE_ARGUMENTS } from "./keys.js";
 import { listing } from "./listing.js";
 import { isDown, outageBanner, stateBadge } from "./outage.js";
@@ -57,6 +58,8 @@ function banners(queue) {
                 ", so its counts are unknown. Messages to it are nacked, or dropped if published without confirms.",
             ),
         replicaBanners(queue),
+        ignoredNotes(queue),
+        autoAckNote(queue),
     ];
 }
 

@@ -26,8 +26,6 @@ export function replicaCount({ replication }) {
 /** The warnings about a queue's replicas. */
 export function replicaBanners(queue) {
     const { replication, move } = queue;
-    const policy = queue.effective_policy_definition ?? {};
-    const isMirrored = policy["ha-mode"] && !(policy["ha-mode"] === "exactly" && policy["ha-params"] === 1);
     return [
         replication?.under_replicated &&
             !isDown(queue) &&
@@ -38,9 +36,6 @@ export function replicaBanners(queue) {
                 "Majority in one zone.",
                 `This queue is down if zone ${replication.majority_zone} fails. Move a replica to another zone.`,
             ),
-        isMirrored &&
-            queue.type === "classic" &&
-            warning("mirrors", "Not replicated.", `Its policy sets ha-mode, but a classic queue has one replica, on ${queue.node}. Use a quorum queue.`),
         move && h("p", { class: "banner", "data-key": "move" }, `Moving from ${move.from} to ${move.to}: ${bytes(move.bytes_left)} left to copy.`),
     ];
 }

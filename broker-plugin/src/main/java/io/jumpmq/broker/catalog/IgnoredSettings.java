@@ -1,0 +1,230 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.exchange.ConsistentHashExchange;
+import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.value.FieldTable;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the arguments and policy keys that have no effect on an object. Each rule is a function from a key to the
+ * reason why it is ignored, or to null if it is in effect. Any thread.
+ */
+public final class IgnoredSettings {
+    private static final String PREFIX = "x-";
+    private static final String ALTERNATE = "alternate-exchange";
+    private static final String STRATEGY = "dead-letter-strategy";
+    private static final String ELASTIC_ONLY = "it applies only to elastic queues (x-elastic)";
+    private static final String QUEUES_ONLY = "it applies only to queues";
+    private static final String EXCHANGES_ONLY = "it applies only to exchanges";
+
+    /** Policy keys, and arguments without their prefix. */
+    private static final Set<String> QUORUM_ONLY = Set.of(
+            Policy.DELIVERY_LIMIT, STRATEGY, GroupSize.POLICY_KEY, "quorum-target-group-size", "member-placement-tag");
+
+    private static final Set<String> QUEUE_ARGUMENTS = Stream.of(
+                    QueueArguments.NAMES,
+                    ElasticArguments.NAMES,
+                    List.of(
+                            PREFIX + QueueLocator.MASTER,
+                            "x-quorum-initial-group-size",
+                            "x-quorum-target-group-size",
+                            "x-member-placement-tag"))
+            .flatMap(List::stream)
+            .filter(name -> !Policy.keysWithoutEffect().contains(withoutPrefix(name)))
+            .collect(Collectors.toUnmodifiableSet());
+
+    private static final Set<String> CONSUMER_ARGUMENTS =
+            Set.of("x-priority", ConsumerMember.ID, ConsumerMember.WEIGHT);
+
+    /** A plugin's type may read any argument, so only these are judged. */
+    private static final Set<String> BUILT_IN_TYPES =
+            Set.of("direct", "fanout", "topic", "headers", "x-random", "x-modulus-hash", ConsistentHashExchange.NAME);
+
+    private interface Rule {
+        @Nullable String whyIgnored(String key);
+    }
+
+    private IgnoredSettings() {}
+
+    public static List<IgnoredSetting> of(QueueRecord queue) {
+        if (queue.isHolding()) {
+            return List.of();
+        }
+        List<IgnoredSetting> ignored = ofArguments(
+                queue.arguments(),
+                name -> QUEUE_ARGUMENTS.contains(name)
+                        ? unfit(withoutPrefix(name), queue)
+                        : unsupported(name, QUEUE_ARGUMENTS));
+        EffectivePolicy effective = queue.policy();
+        effective
+                .definition()
+                .forEach((key, value) -> add(ignored, key, source(key, effective), onQueue(key, value, queue)));
+        return ignored;
+    }
+
+    /** A policy for all objects is expected to have keys for queues, so these are not reported for each exchange. */
+    public static List<IgnoredSetting> of(ExchangeRecord exchange) {
+        List<IgnoredSetting> ignored = ofExchange(exchange.type(), exchange.routingType(), exchange.arguments());
+        EffectivePolicy effective = exchange.policy();
+        effective.definition().forEach((key, value) -> {
+            Policy policy = source(key, effective);
+            if (key.equals(ALTERNATE)) {
+                add(ignored, key, policy, overridden(value, exchange.arguments(), key));
+            } else if (policy.target() == Policy.Target.EXCHANGES || key.startsWith("federation-")) {
+                add(ignored, key, policy, inPolicy(key, Policy.Target.EXCHANGES));
+            }
+        });
+        return ignored;
+    }
+
+    /** The keys that have no effect on any object that the policy can match. */
+    public static List<IgnoredSetting> of(Policy policy) {
+        List<IgnoredSetting> ignored = new ArrayList<>();
+        policy.definition().keySet().forEach(key -> add(ignored, key, policy, inPolicy(key, policy.target())));
+        return ignored;
+    }
+
+    /** The arguments that have no effect on a queue of any kind. */
+    public static List<IgnoredSetting> ofQueue(FieldTable arguments) {
+        return ofArguments(arguments, name -> unsupported(name, QUEUE_ARGUMENTS));
+    }
+
+    /** For an exchange's declaration; see {@link ExchangeRecord#routingType}. */
+    public static List<IgnoredSetting> ofExchange(String type, String routingType, FieldTable arguments) {
+        Set<String> known = new HashSet<>(Set.of(ALTERNATE));
+        if (type.equals(DelayedExchange.NAME)) {
+            known.add(DelayedExchange.ROUTING_TYPE);
+        }
+        if (routingType.equals(ConsistentHashExchange.NAME)) {
+            known.addAll(ConsistentHashExchange.ARGUMENTS);
+        }
+        return ofArguments(arguments, name -> BUILT_IN_TYPES.contains(routingType) ? unsupported(name, known) : null);
+    }
+
+    /** The arguments of a binding that play no part in routing. */
+    public static List<IgnoredSetting> ofBinding(Catalog catalog, Change.BindingAdded binding) {
+        VirtualHost vhost = catalog.vhost(binding.vhost());
+        ExchangeRecord source = vhost == null ? null : vhost.exchange(binding.source());
+        if (source == null || !BUILT_IN_TYPES.contains(source.routingType())) {
+            return List.of();
+        } else if (!source.routingType().equals("headers")) {
+            return ofArguments(binding.arguments(), name -> "only a headers exchange routes by a binding's arguments");
+        }
+        boolean matchesAll = String.valueOf(binding.arguments().text("x-match")).endsWith("-with-x");
+        return ofArguments(
+                binding.arguments(),
+                name -> matchesAll || !name.startsWith(PREFIX) || name.equals("x-match")
+                        ? null
+                        : "to match headers that begin with x-, set x-match to all-with-x or any-with-x");
+    }
+
+    public static List<IgnoredSetting> ofConsumer(QueueRecord queue, FieldTable arguments) {
+        return ofArguments(arguments, name -> {
+            boolean isForMembers = name.equals(ConsumerMember.ID) || name.equals(ConsumerMember.WEIGHT);
+            return isForMembers && !queue.isElastic() ? ELASTIC_ONLY : unsupported(name, CONSUMER_ARGUMENTS);
+        });
+    }
+
+    // The rules.
+
+    private static @Nullable String onQueue(String key, Object value, QueueRecord queue) {
+        String reason = inPolicy(key, Policy.Target.QUEUES);
+        reason = reason == null ? overridden(value, queue.arguments(), PREFIX + key) : reason;
+        return reason == null ? unfit(key, queue) : reason;
+    }
+
+    private static @Nullable String inPolicy(String key, Policy.Target target) {
+        if (Policy.keysWithoutEffect().contains(key)) {
+            return unsupported(key, Set.of());
+        }
+        return switch (target) {
+            case ALL -> null;
+            case STREAMS -> "streams are not supported";
+            case EXCHANGES -> key.equals(ALTERNATE) ? null : QUEUES_ONLY;
+            case QUEUES, QUORUM_QUEUES -> key.equals(ALTERNATE) ? EXCHANGES_ONLY : null;
+            case CLASSIC_QUEUES -> key.equals(ALTERNATE) ? EXCHANGES_ONLY : onClassicQueue(key);
+        };
+    }
+
+    private static @Nullable String onClassicQueue(String key) {
+        return QUORUM_ONLY.contains(key) ? "it applies only to quorum queues" : null;
+    }
+
+    /** Only text can be overridden: two numeric limits both hold. */
+    private static @Nullable String overridden(Object value, FieldTable arguments, String name) {
+        String argument = arguments.text(name);
+        return value instanceof String && argument != null && !argument.equals(value)
+                ? "the argument " + name + " overrides it"
+                : null;
+    }
+
+    /** For a supported policy key, or argument without its prefix, that needs another kind of queue. */
+    private static @Nullable String unfit(String key, QueueRecord queue) {
+        QueueSettings settings = queue.settings();
+        if (!queue.isElastic() && key.equals("elastic")) {
+            return ElasticArguments.asksForIt(queue.arguments())
+                    ? "the queue was declared before elastic queues existed; delete it and declare it again"
+                    : null;
+        } else if (!queue.isElastic() && ElasticArguments.NAMES.contains(PREFIX + key)) {
+            return ELASTIC_ONLY;
+        } else if (key.equals("dead-letter-routing-key") && settings.deadLetterExchange() == null) {
+            return "the queue has no dead-letter exchange";
+        } else if (!settings.quorum()) {
+            return onClassicQueue(key);
+        } else if (key.equals(STRATEGY) && !settings.deadLettersAtLeastOnce()) {
+            String argument = queue.arguments().text(PREFIX + key);
+            return "at-least-once".equals(argument == null ? queue.policy().text(key) : argument)
+                    ? "at-least-once needs a dead-letter exchange and the overflow reject-publish"
+                    : null;
+        }
+        return null;
+    }
+
+    private static @Nullable String unsupported(String name, Set<String> known) {
+        String key = withoutPrefix(name);
+        if (known.contains(name)) {
+            return null;
+        } else if (known.contains(key) || known.contains(PREFIX + key)) {
+            return "use the name " + (known.contains(key) ? key : PREFIX + key);
+        } else if (key.startsWith("ha-")) {
+            return "classic queues are not replicated; use a quorum queue";
+        } else if (key.equals("queue-mode") || key.equals("queue-version") || key.startsWith("max-in-memory-")) {
+            return "all queues use one store, and page to disk as needed";
+        }
+        return "JumpMQ does not support it here";
+    }
+
+    private static String withoutPrefix(String name) {
+        return name.startsWith(PREFIX) ? name.substring(PREFIX.length()) : name;
+    }
+
+    // Collecting.
+
+    private static List<IgnoredSetting> ofArguments(FieldTable arguments, Rule rule) {
+        List<IgnoredSetting> ignored = new ArrayList<>();
+        new TreeSet<>(arguments.toMap().keySet()).forEach(name -> add(ignored, name, null, rule.whyIgnored(name)));
+        return ignored;
+    }
+
+    private static Policy source(String key, EffectivePolicy effective) {
+        Policy operator = effective.operatorPolicy();
+        return operator != null && operator.definition().containsKey(key)
+                ? operator
+                : Objects.requireNonNull(effective.policy());
+    }
+
+    private static void add(
+            List<IgnoredSetting> ignored, String key, @Nullable Policy policy, @Nullable String reason) {
+        if (reason != null) {
+            ignored.add(new IgnoredSetting(key, policy == null ? null : policy.name(), reason));
+        }
+    }
+}

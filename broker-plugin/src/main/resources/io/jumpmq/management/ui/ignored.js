@@ -1,0 +1,25 @@
+// Notes on settings that have no effect.
+
+import { warning } from "./parts.js";
+
+/** One warning for each ignored argument or policy key of a queue, exchange, policy, binding or consumer. */
+export function ignoredNotes(object) {
+    return (object.ignored_settings ?? []).map(({ key, policy, reason }) => {
+        const setting = policy === null ? `The argument ${key}` : `The key ${key} of policy ${policy}`;
+        return warning(setting, `${setting} has no effect:`, `${reason}.`);
+    });
+}
+
+/** The warning for an elastic queue whose consumers do not acknowledge. */
+export function autoAckNote(queue) {
+    return (
+        queue.elastic &&
+        queue.consumer_details?.some(consumer => !consumer.ack_required) &&
+        warning(
+            "auto-ack",
+            "A consumer uses automatic acknowledgement.",
+            "It can process the messages of one key out of order. ",
+            "Use manual acknowledgement (noAck = false), and acknowledge each message after processing it.",
+        )
+    );
+}
