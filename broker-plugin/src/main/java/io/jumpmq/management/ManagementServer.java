@@ -236,8 +236,8 @@ public final class ManagementServer implements AutoCloseable {
     public void close() {
         sampler.shutdownNow();
         servers.forEach(IoUtils::safeClose);
-        working.shutdownNow();
-        parts.shutdownNow();
+        HttpThreads.stop(working);
+        HttpThreads.stop(parts);
     }
 
     /** All that the API answers now. */

@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.xnio.ChannelListener;
@@ -133,6 +134,11 @@ public final class HttpConnections {
                 end(transfer);
             }
         }
+    }
+
+    /** On the I/O thread. */
+    synchronized void closeAll() {
+        Stream.concat(strangers.stream(), known.stream()).toList().forEach(IoUtils::safeClose);
     }
 
     private void forgetClosed() {

@@ -10,7 +10,9 @@ import io.undertow.server.protocol.http.HttpOpenListener;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLParameters;
@@ -54,6 +56,10 @@ public final class HttpThreads implements AutoCloseable {
 
     private static final int IDLE_THREAD_SECONDS = 30;
 
+    /** How long each step of a stop waits for its threads. */
+    private static final int STOP_SECONDS = 2;
+
+    private final ExecutorService tasks = pool("jumpmq-http-task", MAX_TASK_THREADS, 4 * HttpConnections.MAX_SOCKETS);
     private final XnioWorker worker;
     private final XnioExecutor.Key ticks;
     private final HttpConnections sockets = new HttpConnections(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
@@ -61,14 +67,12 @@ public final class HttpThreads implements AutoCloseable {
     /** Starts them. */
     public HttpThreads() throws IOException {
         worker = Xnio.getInstance()
-                .createWorker(OptionMap.builder()
-                        .set(Options.WORKER_NAME, "jumpmq-http")
-                        .set(Options.WORKER_IO_THREADS, 1)
-                        .set(Options.WORKER_TASK_CORE_THREADS, 1)
-                        .set(Options.WORKER_TASK_MAX_THREADS, MAX_TASK_THREADS)
-                        .set(Options.THREAD_DAEMON, true)
-                        .set(Options.TCP_NODELAY, true)
-                        .getMap());
+                .createWorkerBuilder()
+                .setWorkerName("jumpmq-http")
+                .setWorkerIoThreads(1)
+                .setExternalExecutorService(tasks)
+                .setDaemon(true)
+                .build();
         ticks = worker.getIoThread().executeAtInterval(sockets::tick, 1, TimeUnit.SECONDS);
     }
 
@@ -85,7 +89,22 @@ public final class HttpThreads implements AutoCloseable {
                     return thread;
                 });
         pool.allowCoreThreadTimeOut(true);
+        pool.setRejectedExecutionHandler((task, unused) -> {
+            if (!pool.isShutdown()) { // Otherwise the task's connection is about to be closed.
+                throw new RejectedExecutionException(name + " has " + waiting + " waiting tasks");
+            }
+        });
         return pool;
+    }
+
+    /** Interrupts a pool's requests and waits for their answers, which need the I/O thread. Before {@link #close}. */
+    public static void stop(ExecutorService pool) {
+        pool.shutdownNow();
+        try {
+            pool.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     public HttpConnections sockets() {
@@ -163,9 +182,15 @@ public final class HttpThreads implements AutoCloseable {
         return ((InetSocketAddress) server.getLocalAddress()).getPort();
     }
 
+    /** Closing a connection schedules tasks on the I/O thread, which rejects them once it is shutting down. */
     @Override
     public void close() {
         ticks.remove();
+        stop(tasks);
+        CompletableFuture.runAsync(sockets::closeAll, worker.getIoThread())
+                .thenRunAsync(() -> {}, worker.getIoThread())
+                .completeOnTimeout(null, STOP_SECONDS, TimeUnit.SECONDS)
+                .join();
         worker.shutdownNow();
     }
 }

@@ -183,8 +183,7 @@ public final class PrometheusServer implements AutoCloseable {
     @Override
     public void close() {
         servers.forEach(IoUtils::safeClose);
-        working.shutdownNow();
-
+        HttpThreads.stop(working);
         registry.close();
     }
 }
