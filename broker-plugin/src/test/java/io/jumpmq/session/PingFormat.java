@@ -96,6 +96,11 @@ public final class PingFormat implements MessageFormat {
         }
 
         @Override
+        public MessageHeader with(String name, String value) {
+            return ofDeadLetter(Map.of(name, value), 0);
+        }
+
+        @Override
         public MessageHeader with(String name, long value) {
             return ofDeadLetter(Map.of(name, value), 0);
         }

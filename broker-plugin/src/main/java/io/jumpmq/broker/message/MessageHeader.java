@@ -92,6 +92,9 @@ public abstract class MessageHeader {
      */
     public abstract MessageHeader with(String name, long value);
 
+    /** The same with one header set to a text. Its name begins with {@code x-}. */
+    public abstract MessageHeader with(String name, String value);
+
     /** The same without one header, whose name begins with {@code x-}. */
     public abstract MessageHeader without(String name);
 

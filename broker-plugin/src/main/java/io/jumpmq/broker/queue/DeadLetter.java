@@ -37,7 +37,7 @@ public final class DeadLetter {
     public static final String PATH = "x-death-path";
 
     /** The headers that must not leave the broker. */
-    public static final List<String> INTERNAL_HEADERS = List.of(FAILED_DELIVERIES, PATH);
+    public static final List<String> INTERNAL_HEADERS = List.of(FAILED_DELIVERIES, PATH, ForwardReceipts.HEADER);
 
     private static final String DEATHS = "x-death";
     private static final String COUNT = "count";

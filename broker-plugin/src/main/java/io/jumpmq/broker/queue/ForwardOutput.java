@@ -8,12 +8,15 @@ public interface ForwardOutput {
     /**
      * A message as it is published, and where it goes.
      *
-     * @param targets distinct and never empty: a message without a route has a target that stands for that
+     * @param targets distinct. A message without a route has a target that stands for that
      */
     record Route(Message message, List<Target> targets) {}
 
     /** A destination. The targets for one destination are equal. */
     interface Target {
+        /** Identifies the destination on every node, and after a restart. */
+        long id();
+
         void send(Message message, Answer answer);
     }
 

@@ -47,11 +47,19 @@ final class ForwardPaging {
         if (message.open == 0) {
             remove(message, storage::discard);
         } else if (message.inFlight == 0) {
+            recordReceipts(message);
             waiting.add(message);
             waitingBytes += entry.footprint();
             storage.noteMayPageOut();
         } else if (message.isCounted) {
             inFlight.add(message);
+        }
+    }
+
+    private void recordReceipts(ForwardedMessage message) {
+        if (message.unrecorded != null) {
+            storage.annotate(message.entry(), ForwardReceipts.with(message.entry(), message.unrecorded));
+            message.unrecorded = null;
         }
     }
 

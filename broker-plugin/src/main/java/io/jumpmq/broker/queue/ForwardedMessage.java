@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,7 +29,10 @@ final class ForwardedMessage {
     /** How many of them are not done. */
     int open;
 
-    /** How many of those have a copy in flight. */
+    /** Those that are done, and not yet in its {@link ForwardReceipts}; null if there are none. */
+    @Nullable List<ForwardOutput.Target> unrecorded;
+
+    /** How many targets have a copy in flight. */
     int inFlight;
 
     /** Whether it counts among its queue's messages. */
@@ -49,6 +53,13 @@ final class ForwardedMessage {
     /** The entry, which must be in memory. */
     QueueEntry entry() {
         return Objects.requireNonNull(entry);
+    }
+
+    void done(ForwardOutput.Target target) {
+        if (--open > 0) {
+            unrecorded = unrecorded == null ? new ArrayList<>() : unrecorded;
+            unrecorded.add(target);
+        }
     }
 
     /** Replaces a target that has left the route with those that are new in it, and returns these. */

@@ -92,7 +92,7 @@ final class Forwarding {
 
     /** @param isCounted whether the message is in the owner's total; if not, it is added only if it has to wait */
     void send(QueueEntry entry, boolean isCounted) {
-        Route route = output.route(entry);
+        Route route = ForwardReceipts.remaining(entry, output.route(entry));
         if (!route.targets().equals(lastTargets)) {
             lastTargets = route.targets();
         }
@@ -138,7 +138,7 @@ final class Forwarding {
             return;
         }
         if (result == Result.DONE) {
-            message.open--;
+            message.done(destination.target);
             destination.window = Math.min(Pager.MAX_LOAD_MESSAGES, destination.window + 1);
         } else {
             defer(message, destination);
@@ -202,7 +202,7 @@ final class Forwarding {
     }
 
     private void resend(ForwardedMessage message, Destination destination) {
-        Route route = output.reroute(message.entry());
+        Route route = ForwardReceipts.remaining(message.entry(), output.reroute(message.entry()));
         if (route.targets().contains(destination.target)) {
             transmit(message, route.message(), destination, false);
         } else {

@@ -37,6 +37,11 @@ final class Forwarder {
 
     private record QueueTarget(Forwarder forwarder, QueueRecord queue, Failures failures) implements Target {
         @Override
+        public long id() {
+            return queue.id();
+        }
+
+        @Override
         public void send(Message message, Answer answer) {
             forwarder.unanswered++;
             forwarder.sendTo(
@@ -45,6 +50,11 @@ final class Forwarder {
     }
 
     private record NoRoute(Forwarder forwarder, Failures failures) implements Target {
+        @Override
+        public long id() {
+            return -1;
+        }
+
         @Override
         public void send(Message message, Answer answer) {
             forwarder.unanswered++;

@@ -14,8 +14,11 @@ final class HandOver {
     /** If the records are not safe after this long, the queue runs again and tries later. */
     private static final long TIMEOUT_MILLIS = 2_000;
 
-    /** A hand-over waits this long for dead letters in flight; their target may be down. */
-    private static final long DEAD_LETTER_MILLIS = 1_000;
+    /**
+     * A hand-over waits this long for dead letters and delayed messages in flight, which the successor would send again.
+     * Even a target that is down answers after 30 s.
+     */
+    private static final long DEAD_LETTER_MILLIS = 40_000;
 
     private static final long RETRY_MILLIS = 5_000;
 

@@ -75,6 +75,12 @@ public final class BasicFormat implements MessageFormat {
         }
 
         @Override
+        public MessageHeader with(String name, String value) {
+            return new BasicHeader(
+                    EncodedProperties.withHeaders(encoded(), headers().with(name, value)));
+        }
+
+        @Override
         public MessageHeader without(String name) {
             return new BasicHeader(
                     EncodedProperties.withHeaders(encoded(), headers().without(name)));

@@ -353,6 +353,13 @@ final class Amqp10Header extends MessageHeader {
     }
 
     @Override
+    public MessageHeader with(String name, String value) {
+        MapSection annotations = new MapSection();
+        ValueWriter.string(annotations.symbol(name), value);
+        return with(annotations, Set.of(name), encoded()[0]);
+    }
+
+    @Override
     public MessageHeader without(String name) {
         return with(new MapSection(), Set.of(name), encoded()[0]);
     }

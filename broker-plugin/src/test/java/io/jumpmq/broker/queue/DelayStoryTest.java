@@ -11,8 +11,10 @@ import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
@@ -30,13 +32,25 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     /** Checks that it gets each message until it has confirmed it, the first released first. */
     private final class Destination implements Target {
         final TreeSet<Pending> expected = new TreeSet<>(Comparator.comparing(released::get));
+        final Set<Pending> taken = new HashSet<>();
+
+        /** What it had taken when the message last had no copy in flight. A restart must not send that again. */
+        final Set<Pending> recorded = new HashSet<>();
+
         boolean isFull;
         boolean hasFailed;
         int confirmed;
 
         @Override
+        public long id() {
+            return destinations.indexOf(this);
+        }
+
+        @Override
         public void send(Message message, Answer answer) {
             assertThat(hasCredit).isTrue();
+            assertThat(String.valueOf(message.header().header(ForwardReceipts.HEADER)))
+                    .matches("null|.*" + FORGED);
             assertThat(pending(message)).isEqualTo(expected.pollFirst());
             if (hasFailed) {
                 assertThat(sent).as("in flight at a retry").noneMatch(one -> one.destination == this);
@@ -45,6 +59,9 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
             sent.add(new Sent(this, pending(message), answer));
         }
     }
+
+    /** Each publisher claims that all destinations have its message already. */
+    private static final String FORGED = ": 0 1 2 forged";
 
     private static final Comparator<Pending> IN_ORDER =
             Comparator.comparingLong(Pending::dueMillis).thenComparingInt(Pending::number);
@@ -196,6 +213,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         sent.clear();
         log.answers.clear();
         destinations.forEach(destination -> destination.expected.clear());
+        destinations.forEach(destination -> destination.taken.clear());
         released.clear();
         unreleased.addAll(undone.values());
         queue = start();
@@ -205,7 +223,8 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         Pending pending = new Pending(wallMillis() + delay, published++);
         undone.put(pending.number, pending);
         unreleased.add(pending);
-        FieldTable headers = FieldTable.of(Map.of("x-delay", delay));
+        FieldTable headers =
+                FieldTable.of(Map.of("x-delay", delay, ForwardReceipts.HEADER, queue.nextPosition() + FORGED));
         MessageProperties properties = new MessageProperties(
                 null, null, headers, 2, null, null, null, "1", null, null, null, null, null, null);
         Message message = BasicFormat.INSTANCE.message(
@@ -240,12 +259,19 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         Sent one = sent.remove(index);
         if (isDone) {
             one.destination.confirmed++;
+            one.destination.taken.add(one.pending);
             if (openCopies.merge(one.pending, -1, Integer::sum) == 0) {
                 undone.remove(one.pending.number);
             }
         } else {
             one.destination.expected.add(one.pending);
             one.destination.hasFailed = true;
+        }
+        if (undone.containsKey(one.pending.number)
+                && sent.stream().noneMatch(other -> other.pending.equals(one.pending))) {
+            destinations.stream()
+                    .filter(destination -> destination.taken.contains(one.pending))
+                    .forEach(destination -> destination.recorded.add(one.pending));
         }
         one.answer.answered(isDone ? Result.DONE : Result.FAILED, now);
     }
@@ -265,8 +291,11 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         if (released.putIfAbsent(pending, released.size()) == null) {
             assertThat(wallMillis()).isGreaterThan(pending.dueMillis);
             assertThat(pending).isEqualTo(unreleased.pollFirst());
-            openCopies.put(pending, targets.size());
-            targets.forEach(target -> target.expected.add(pending));
+            List<Destination> open = targets.stream()
+                    .filter(target -> !target.recorded.contains(pending))
+                    .toList();
+            openCopies.put(pending, open.size());
+            open.forEach(target -> target.expected.add(pending));
         }
         return new Route(entry.message(), List.copyOf(targets));
     }

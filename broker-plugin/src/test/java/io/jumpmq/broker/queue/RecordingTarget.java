@@ -22,6 +22,11 @@ final class RecordingTarget implements ForwardOutput.Target {
     }
 
     @Override
+    public long id() {
+        return 1;
+    }
+
+    @Override
     public void send(Message message, ForwardOutput.Answer answer) {
         unanswered.put(routed, answer);
         onSend.accept(routed);
