@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.DefaultConsumer;
 import io.jumpmq.config.Settings;
 import io.jumpmq.management.ElasticScene;
 import io.jumpmq.testing.Timeouts;
@@ -171,6 +172,21 @@ class WebUiIT {
                     channel.basicConsume("shared", true, (tag, delivery) -> {}, tag -> {});
                 }
                 play("clients", broker);
+            }
+        }
+    }
+
+    @Test
+    void notesSettingsThatHaveNoEffect() throws Exception {
+        try (JumpMq broker =
+                JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
+            ConnectionFactory factory = new ConnectionFactory();
+            factory.setUri(broker.uri());
+            try (Connection connection = factory.newConnection()) {
+                Channel channel = connection.createChannel();
+                channel.queueDeclare("orders", true, false, false, Map.of("x-elastic", true));
+                channel.basicConsume("orders", true, Map.of("x-stream-offset", 0), new DefaultConsumer(channel));
+                play("ignored", broker);
             }
         }
     }

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupSize {
     static final String POLICY_KEY = "target-group-size";
-    private static final String INITIAL = "x-quorum-initial-group-size";
-    private static final String TARGET = "x-quorum-target-group-size";
+    static final String INITIAL = "x-quorum-initial-group-size";
+    static final String TARGET = "x-quorum-target-group-size";
 
     private GroupSize() {}
 

@@ -27,16 +27,20 @@ public final class IgnoredSettings {
 
     /** Policy keys, and arguments without their prefix. */
     private static final Set<String> QUORUM_ONLY = Set.of(
-            Policy.DELIVERY_LIMIT, STRATEGY, GroupSize.POLICY_KEY, "quorum-target-group-size", "member-placement-tag");
+            Policy.DELIVERY_LIMIT,
+            STRATEGY,
+            GroupSize.POLICY_KEY,
+            withoutPrefix(GroupSize.TARGET),
+            PlacementTag.POLICY_KEY);
 
     private static final Set<String> QUEUE_ARGUMENTS = Stream.of(
                     QueueArguments.NAMES,
                     ElasticArguments.NAMES,
                     List.of(
                             PREFIX + QueueLocator.MASTER,
-                            "x-quorum-initial-group-size",
-                            "x-quorum-target-group-size",
-                            "x-member-placement-tag"))
+                            GroupSize.INITIAL,
+                            GroupSize.TARGET,
+                            PREFIX + PlacementTag.POLICY_KEY))
             .flatMap(List::stream)
             .filter(name -> !Policy.keysWithoutEffect().contains(withoutPrefix(name)))
             .collect(Collectors.toUnmodifiableSet());
