@@ -59,8 +59,9 @@ final class BucketPaging {
     }
 
     /**
-     * The footprint that may stay in memory. The log's index of a stalled member's backlog leaves the node almost no memory to
-     * grant, and the other members would then be served from disk. So one byte for each paged-out message is always allowed.
+     * The footprint that may stay in memory. The log's index of a stalled member's backlog leaves the node almost no
+     * memory to grant, and the other members would then be served from disk. So one byte for each paged-out message is
+     * always allowed.
      */
     long keepBytes(long grantedBytes) {
         return grantedBytes == 0 ? 0 : Math.max(grantedBytes, pager.count());

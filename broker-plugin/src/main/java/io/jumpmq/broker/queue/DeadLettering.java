@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * Publishes a queue's dead messages to its dead-letter exchange, as far as it has credit. The others wait in a {@link PagedSequence},
  * on disk if memory is short, and are sent in the order in which they were published.
  *
- * <p>With the strategy {@code at-least-once}, a message stays in the queue's counts until its dead letter is safe. Otherwise
- * it leaves the counts when it is sent, and returns to them if it has to wait for its target.
+ * <p>With the strategy {@code at-least-once}, a message stays in the queue's counts until its dead letter is safe.
+ * Otherwise it leaves the counts when it is sent, and returns to them if it has to wait for its target.
  */
 final class DeadLettering {
     /** For {@code at-least-once}; as many as in RabbitMQ. */
@@ -159,7 +159,7 @@ final class DeadLettering {
         waiting.clear(held);
     }
 
-    /** Delays a refusal until the message is stored, because a queue that has forwarded it then deletes its own copy. */
+    /** Delays a refusal until the message is stored, because a forwarding queue then deletes its own copy. */
     private record Overflowed(PublishTicket ticket) implements PublishTicket {
         @Override
         public void accepted() {
