@@ -118,7 +118,7 @@ final class CatalogReplica implements StateMachine {
 
     private void stop(String why) {
         alarm = why;
-        LOG.error("Catalog replication stopped; this node keeps routing by its local catalog: {}", why);
+        LOG.error("Catalog replication stopped, so this node serves no clients: {}", why);
         listener.stopped(why);
     }
 

@@ -66,10 +66,11 @@ final class Liveness {
         if (!log.alarm().isEmpty()) {
             return "catalog replication has stopped on this node: " + log.alarm();
         }
-        return cutOffFrom == null
-                ? ""
-                : "this node's link to node '" + log.nameOf(cutOffFrom)
-                        + "' is down, and the cluster continues without this node";
+        return cutOffFrom == null ? "" : describeCut(cutOffFrom) + ", and the cluster continues without this node";
+    }
+
+    private String describeCut(NodeId otherEnd) {
+        return "this node's link to node '" + log.nameOf(otherEnd) + "' is down";
     }
 
     /** Whether this node can apply the leader's entries and act on them. */
@@ -99,8 +100,11 @@ final class Liveness {
         Set<NodeId> before = unresponsive;
         // Peers send heartbeats to a new member only once its first start is recorded.
         unresponsive = log.catalog().incarnation(self) == null ? Set.of() : detector.unresponsive();
-        if (queues != null && !unresponsive.equals(before)) {
-            queues.replicas().setUnresponsive(unresponsive);
+        if (queues != null) {
+            if (!unresponsive.equals(before)) {
+                queues.replicas().setUnresponsive(unresponsive);
+            }
+            queues.setCutLink(detector.behindCut().map(this::describeCut).orElse(""));
         }
         NodeAvailability agreed = log.catalog().cluster().availability();
         cutOffFrom = detector.cutOffFrom(agreed).orElse(hasRejoined(agreed) ? null : cutOffFrom);

@@ -6,10 +6,13 @@ import io.jumpmq.broker.Firehose;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.PublishOutcome;
+import io.jumpmq.broker.queue.QueueUnreachableException;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.Principal;
 import io.jumpmq.security.Token;
+import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 
 /** A connection whose user is known and in a virtual host, as far as that is the same in all protocols. */
@@ -51,6 +54,25 @@ public abstract class Admitted implements Stage {
 
     public final boolean isOpen() {
         return connection.isIn(this);
+    }
+
+    /** See {@link PacedConnection#onQueueUnreachable}. */
+    public final boolean onQueueUnreachable() {
+        return connection.onQueueUnreachable();
+    }
+
+    /** To be called with the outcome of each publish that the client waits for. */
+    public final void onPublished(PublishOutcome outcome) {
+        if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
+            onQueueUnreachable();
+        }
+    }
+
+    /** To be called with each failure that ends a channel or link. */
+    public final void onFailed(AmqpException failure) {
+        if (failure instanceof QueueUnreachableException) {
+            onQueueUnreachable();
+        }
     }
 
     public final ConnectionContext context() {

@@ -32,6 +32,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     private int awaited;
 
     private boolean writesLater;
+    private boolean isSentAway;
 
     /** A connection whose client has said which protocol it speaks, and nothing else yet. */
     protected PacedConnection(ConnectionContext context, S state) {
@@ -71,6 +72,20 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     public final boolean isIn(Stage which) {
         return state == which;
+    }
+
+    /**
+     * Work has failed for an unreachable queue. If another node may reach it, the connection closes in the next turn.
+     *
+     * @return whether it closes
+     */
+    final boolean onQueueUnreachable() {
+        String cut = context.broker().queues().placement().cutLink();
+        if (!cut.isEmpty() && !isSentAway) {
+            isSentAway = true;
+            context.loop().submit(this::shutDown, "a queue is unreachable, and " + cut + "; connect to another node");
+        }
+        return isSentAway;
     }
 
     // Bytes in.

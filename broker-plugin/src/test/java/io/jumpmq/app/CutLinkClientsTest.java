@@ -8,6 +8,8 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.cluster.link.FaultProxy;
+import jakarta.jms.JMSException;
+import jakarta.jms.Session;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -15,6 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.qpid.jms.JmsConnectionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -99,6 +103,32 @@ class CutLinkClientsTest {
         proxies.forEach(FaultProxy::mend);
         await().until(() -> readiness(nodes.get(1)) == 200);
         assertThat(bystander.isOpen()).isTrue();
+    }
+
+    @Test
+    void theOtherEndClosesTheClientsOfClassicQueuesBehindTheCut() throws Exception {
+        channel(nodes.get(1)).queueDeclare("q", true, false, false, Map.of());
+        Channel consumer = channel(nodes.get(0));
+        CompletableFuture<String> cancel = new CompletableFuture<>();
+        consumer.basicConsume("q", (tag, message) -> {}, cancel::complete);
+        Channel publisher = channel(nodes.get(0));
+        publisher.confirmSelect();
+        try (jakarta.jms.Connection jms = new JmsConnectionFactory(
+                        "amqp://127.0.0.1:" + nodes.get(0).port())
+                .createConnection("guest", "guest")) {
+            List<JMSException> failures = new CopyOnWriteArrayList<>();
+            jms.setExceptionListener(failures::add);
+            Session session = jms.createSession();
+            session.createConsumer(session.createQueue("/queues/q"));
+            cut(1, 2);
+            publisher.basicPublish("", "q", null, new byte[0]);
+
+            expectClose(consumer, "link to node 'n2' is down");
+            expectClose(publisher, "link to node 'n2' is down");
+            await().until(() -> failures.toString().contains("link to node 'n2' is down"));
+        }
+        assertThat(cancel).as("a cancelled consumer would not be recovered").isNotDone();
+        channel(nodes.get(2)).queueDeclarePassive("q");
     }
 
     @Test

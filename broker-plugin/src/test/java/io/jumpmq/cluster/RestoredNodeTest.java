@@ -255,6 +255,11 @@ class RestoredNodeTest extends ReplicationScenario {
             faults.start(complete);
             cluster.run(5_000);
             assertThat(alarms(stale)).containsOnlyOnce("its log differs from the leader's");
+            assertThat(complete.clusterNode().fitness().fault()).contains("its log differs from the leader's");
+            assertThat(stale.clusterNode().fitness().fault()).isEmpty();
+            assertThat(stale.cluster().members())
+                    .as("so that operators can inspect it")
+                    .allMatch(MemberState::isReachable);
             assertThat(complete.cluster().members()).noneMatch(member -> member.role() == MemberState.Role.LEARNER);
             change(stale, "meanwhile-" + starts);
             faults.crash(complete);

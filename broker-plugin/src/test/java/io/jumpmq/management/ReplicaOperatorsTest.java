@@ -166,6 +166,17 @@ class ReplicaOperatorsTest {
         }
 
         @Test
+        void aDrainedNodeDoesNotCountAsOneThatStays() {
+            Api third = Api.of(NODES.get(2));
+            await().untilAsserted(() -> api.get(CRITICAL).expect(200));
+            third.post("ctl/drain", "{}");
+            await().untilAsserted(() -> api.get(CRITICAL).expect(503));
+            third.get(CRITICAL).expect(200);
+            third.post("ctl/revive", "{}");
+            await().untilAsserted(() -> api.get(CRITICAL).expect(200));
+        }
+
+        @Test
         void aQueueThatAsksForMoreReplicasThanThereAreNodesSaysSo() throws Exception {
             declare(1, "big", 5);
             assertThat(queue("big").at("/replication/under_replicated").asBoolean())

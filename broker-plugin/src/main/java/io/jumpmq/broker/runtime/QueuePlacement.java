@@ -70,6 +70,11 @@ public interface QueuePlacement {
         return LinkFigures.NONE;
     }
 
+    /** Describes a cut link to a node whose queues other nodes still reach; empty if there is none. Any thread. */
+    default String cutLink() {
+        return "";
+    }
+
     /** Brings a direct reply, for which there is no queue, to the node where somebody waits for it, if that can be reached. On {@code from}. */
     default void reply(Loop from, NodeId node, Message reply) {}
 

@@ -33,6 +33,9 @@ public final class FailureDetector {
     /** Nodes notice a failure or a return at different moments, which looks like a cut for a shorter time than this. */
     private static final long LASTING_CUT_MILLIS = 2_500;
 
+    /** Clients whose work fails lose little by a wrong verdict, and need one before the lanes to queues time out. */
+    private static final long SUSPECTED_CUT_MILLIS = 1_500;
+
     private final Incarnation self;
     private final Map<NodeId, Peer> peers = new LinkedHashMap<>();
 
@@ -116,8 +119,8 @@ public final class FailureDetector {
         return cuts;
     }
 
-    private boolean isLasting(Cut cut) {
-        return cutMillis.getOrDefault(cut, 0L) >= LASTING_CUT_MILLIS;
+    private boolean hasLasted(Cut cut, long millis) {
+        return cutMillis.getOrDefault(cut, 0L) >= millis;
     }
 
     // Verdicts for this node.
@@ -135,11 +138,20 @@ public final class FailureDetector {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
+    /** A node that others seem to reach while this one does not. */
+    public Optional<NodeId> behindCut() {
+        return behindCut(SUSPECTED_CUT_MILLIS).findFirst();
+    }
+
+    private Stream<NodeId> behindCut(long millis) {
+        return peers.values().stream()
+                .filter(peer -> hasLasted(cutTo(peer), millis))
+                .map(Peer::node);
+    }
+
     /** The other end of a lasting cut, if the cluster continues with that node and without this one. */
     public Optional<NodeId> cutOffFrom(NodeAvailability agreed) {
-        return peers.values().stream()
-                .filter(peer -> isLasting(cutTo(peer)))
-                .map(Peer::node)
+        return behindCut(LASTING_CUT_MILLIS)
                 .filter(node -> isLeader(node) || (agreed.isUp(node) && !agreed.isUp(self.node())))
                 .findFirst();
     }
@@ -190,7 +202,7 @@ public final class FailureDetector {
                 .thenComparing(agreed::isDrained);
         for (Cut cut : seen.cuts()) {
             boolean wasResolved = agreed.cuts().contains(cut) && !ends(cut).allMatch(agreed::isUp);
-            if ((isLasting(cut) || wasResolved) && ends(cut).noneMatch(down::contains)) {
+            if ((hasLasted(cut, LASTING_CUT_MILLIS) || wasResolved) && ends(cut).noneMatch(down::contains)) {
                 down.add(ends(cut).max(dispensability).orElseThrow());
             }
         }

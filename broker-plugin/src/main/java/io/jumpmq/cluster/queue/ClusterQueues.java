@@ -53,6 +53,7 @@ public final class ClusterQueues implements QueuePlacement {
     private final Visitors visitors = new Visitors();
 
     private volatile @Nullable Parts parts;
+    private volatile String cutLink = "";
 
     /** What needs the parts of the node, which is built after its placement. */
     private record Parts(QueueContext node, Replicas replicas, Origins origins) {}
@@ -255,6 +256,15 @@ public final class ClusterQueues implements QueuePlacement {
     /** Whether a node leads queues that this process cannot reach. Any thread. */
     public boolean missesQueuesOf(NodeId node) {
         return !reaches(node) && !home(node).queues().isEmpty();
+    }
+
+    public void setCutLink(String description) {
+        cutLink = description;
+    }
+
+    @Override
+    public String cutLink() {
+        return cutLink;
     }
 
     private Home home(NodeId node) {

@@ -177,7 +177,9 @@ final class ChannelConsuming {
             return;
         }
         prefetch.gone(consumer);
-        if (connection.wantsCancels()) {
+        if (why == Cancellation.QUEUE_UNREACHABLE && connection.onQueueUnreachable()) {
+            return; // Clients do not recover a consumer that was cancelled.
+        } else if (connection.wantsCancels()) {
             writeAllOf(consumer);
             channel.send(new Method.BasicCancel(consumer.tag(), true));
         } else if (why == Cancellation.QUEUE_UNREACHABLE) {

@@ -314,6 +314,7 @@ final class ChannelPublishing {
     private void onConfirmed(Publication publication, PublishOutcome outcome) {
         if (channel.isOpen() && channel.mode() instanceof ConfirmMode confirms) {
             confirms.settle(publication.sequenceNumber(), outcome);
+            connection.onPublished(outcome);
         }
     }
 

@@ -156,6 +156,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
         }
         context().listener().channelFailed(number, failure.replyText());
         channel.fail(failure, methodId);
+        onFailed(failure);
         return true;
     }
 

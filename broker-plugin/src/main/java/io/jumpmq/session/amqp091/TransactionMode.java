@@ -131,6 +131,7 @@ final class TransactionMode implements ChannelMode {
 
         /** What became of one of its messages. */
         void note(PublishOutcome outcome) {
+            connection.onPublished(outcome);
             failed |= outcome != PublishOutcome.ACCEPTED;
             isLost |= outcome != PublishOutcome.ACCEPTED && !outcome.isRefusal();
         }

@@ -369,6 +369,7 @@ final class PublishingLink implements LinkMachine {
         if (closed) {
             return;
         }
+        session.connection().onPublished(outcome);
         unconfirmed--;
         counters.confirmed(outcome == PublishOutcome.ACCEPTED ? 1 : 0);
         switch (outcome) {

@@ -132,6 +132,7 @@ final class SessionMachine {
     }
 
     private void fail(LinkMachine link, AmqpException failure) {
+        connection.onFailed(failure);
         if (!links.contains(link)) {
             log(link.link(), failure.getMessage());
         } else if (endsSession(failure)) {
