@@ -2,7 +2,6 @@ package io.jumpmq.cluster.replication;
 
 import io.jumpmq.broker.catalog.Replica;
 import io.jumpmq.broker.catalog.ReplicaSet;
-import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.Inventory;
 import io.jumpmq.broker.queue.LogListener.Loaded;
@@ -76,10 +75,7 @@ final class FollowerLane implements LaneHandler {
     /** The sessions that are not accepted yet, by queue id. */
     private final Map<Long, Session> waiting = new HashMap<>();
 
-    private final Runnable onAlarmChange = this::alarmChanged;
-
     private boolean isFull;
-    private boolean isClosed;
 
     FollowerLane(ReplicaLoop shared, Incarnation leader) {
         this.shared = shared;
@@ -106,8 +102,7 @@ final class FollowerLane implements LaneHandler {
 
     @Override
     public void closed(String reason) {
-        isClosed = true;
-        shared.node.backpressure().alarmChanges().cancel(onAlarmChange);
+
         shared.incoming.remove(this);
         sessions.clear();
         waiting.clear();
@@ -216,16 +211,8 @@ final class FollowerLane implements LaneHandler {
         });
     }
 
-    private void alarmChanged() {
-        shared.loop.submit(FollowerLane::reportIfFull, this);
-    }
-
-    private void reportIfFull() {
-        if (isClosed) {
-            return;
-        }
-        shared.node.backpressure().alarmChanges().await(onAlarmChange);
-        if (isFull != (shared.node.store().congestion() == Congestion.DISK)) {
+    void reportIfFull() {
+        if (isFull != shared.isDiskFull()) {
             isFull = !isFull;
             Protocol.begin(out, Protocol.Response.FULL, 0).writeBoolean(isFull);
             out.end();

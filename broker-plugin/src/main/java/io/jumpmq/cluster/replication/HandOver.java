@@ -1,14 +1,17 @@
 package io.jumpmq.cluster.replication;
 
+import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the lead to a follower that is in sync. When the catalog names a successor, the queue stops, all its records become
- * safe, and then the leader proposes the new epoch. A leader with a slow disk proposes one without stopping first.
+ * Passes the lead to a follower that is in sync. When the catalog names a successor or the leader's disk is full, the
+ * queue stops, all its records become safe, and then the leader proposes the new epoch. A leader with a slow disk
+ * proposes one without stopping first.
  */
 final class HandOver {
     /** If the records are not safe after this long, the queue runs again and tries later. */
@@ -57,16 +60,32 @@ final class HandOver {
     }
 
     void review(ReplicaSet set) {
+        NodeId successor = successor(set);
         if (attempt != null) {
             proceed(set, attempt);
-        } else if (isReady(set, set.successor())) {
-            begin(Objects.requireNonNull(set.successor()));
+        } else if (isReady(set, successor)) {
+            begin(Objects.requireNonNull(successor));
         } else {
             waitsSinceMillis = 0;
         }
         if (attempt == null && leadership.isQuorum()) {
             leaveIfSlow(set);
         }
+    }
+
+    /** A leader with a full disk blocks publishers, so it chooses a successor if the minimum can do without it. */
+    private @Nullable NodeId successor(ReplicaSet set) {
+        if (set.successor() != null || !leadership.isQuorum() || !shared.isDiskFull()) {
+            return set.successor();
+        }
+        NodeAvailability availability =
+                shared.node.commands().catalog().cluster().availability();
+        List<NodeId> ready = set.inSync().stream()
+                .filter(node -> availability.isUp(node) && isReady(set, node))
+                .toList();
+        return ready.size() < set.minimum()
+                ? null
+                : ready.stream().filter(availability::isEligible).findFirst().orElse(null);
     }
 
     private boolean isReady(ReplicaSet set, @Nullable NodeId node) {
@@ -80,8 +99,7 @@ final class HandOver {
     private void begin(NodeId successor) {
         leadership.reviewSoon();
         long now = shared.loop.nowMillis();
-        // A new leader waits only for the resumptions of connected nodes, and would deliver again what the others'
-        // consumers hold.
+        // A new leader waits only for connected routers, and would deliver again what the others' consumers hold.
         boolean isEarly =
                 Objects.requireNonNull(leadership.session(successor)).lane().hasJustReturned();
         if (isEarly
@@ -106,7 +124,7 @@ final class HandOver {
     /** Once the request is out, the queue stays stopped until the catalog has decided: the successor may lead already. */
     private void proceed(ReplicaSet set, Attempt current) {
         leadership.reviewSoon();
-        boolean isWanted = current.successor.equals(set.successor()) && isReady(set, current.successor);
+        boolean isWanted = current.successor.equals(successor(set)) && isReady(set, current.successor);
         if (current.proposedFor == set.version() || (isWanted && current.isSafe)) {
             current.proposedFor = set.version();
             leadership.proposals().propose(set, Kind.HAND_OVER, current.successor, current.seen, () -> abort(current));

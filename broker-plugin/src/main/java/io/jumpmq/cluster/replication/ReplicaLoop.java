@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.MessageFormat;
@@ -65,6 +66,7 @@ final class ReplicaLoop {
     private Set<NodeId> unresponsive = Set.of();
     private long reviewDelayMillis = REVIEW_MILLIS;
     private boolean isSweeping;
+    private boolean isDiskFull;
     private long runningMillis;
     private long clockReadMillis;
 
@@ -108,8 +110,22 @@ final class ReplicaLoop {
         replicas.put(replica.queue().id(), replica);
         if (!isSweeping) {
             isSweeping = true;
+            watchDisk();
             loop.schedule(this::sweep, SWEEP_MILLIS);
         }
+    }
+
+    private void watchDisk() {
+        node.backpressure().alarmChanges().await(() -> loop.submit(ReplicaLoop::watchDisk, this));
+        if (isDiskFull != (node.store().congestion() == Congestion.DISK)) {
+            isDiskFull = !isDiskFull;
+            incoming.forEach(FollowerLane::reportIfFull);
+            List.copyOf(replicas.values()).forEach(LocalReplica::review);
+        }
+    }
+
+    boolean isDiskFull() {
+        return isDiskFull;
     }
 
     /** A queue whose messages all pass straight to consumers writes nothing, and yet uses up its epoch's positions. */
