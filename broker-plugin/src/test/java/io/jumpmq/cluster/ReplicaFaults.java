@@ -29,6 +29,9 @@ final class ReplicaFaults {
     /** Clients wait this long for a quorum queue's leader. */
     private static final long FAILOVER_TIMEOUT_MILLIS = 30_000;
 
+    /** After this long, a real node notices that its disk does not respond. */
+    private static final long WATCHDOG_MILLIS = 10_000;
+
     private static final long NEVER = Long.MIN_VALUE / 2;
 
     private record Cut(ClusteredNode from, ClusteredNode to) {}
@@ -43,6 +46,7 @@ final class ReplicaFaults {
     private final Set<Cut> cuts = new LinkedHashSet<>();
     private final Set<ClusteredNode> badDisks = new HashSet<>();
     private final Set<ClusteredNode> restored = new HashSet<>();
+    private final Map<ClusteredNode, Long> stalledDisks = new HashMap<>();
     private final List<Stall> stalls = new ArrayList<>();
     private final List<NodeId> wiped = new ArrayList<>();
     private long firstFaultMillis = NEVER;
@@ -69,6 +73,8 @@ final class ReplicaFaults {
 
     /** Notes the faults that still last. */
     void note() {
+        stalledDisks.forEach(
+                (node, since) -> node.clusterNode().setDiskStalled(cluster.nowMillis() - since >= WATCHDOG_MILLIS));
         restored.removeIf(ClusteredNode::hasBegun);
         endStalls(stall -> stall.endMillis <= cluster.nowMillis());
         boolean lasts = !cuts.isEmpty() || !stalls.isEmpty() || !badDisks.isEmpty();
@@ -109,6 +115,7 @@ final class ReplicaFaults {
         cluster.disconnect(node);
         cluster.queues().forEach(queue -> queue.crashed(node.id()));
         badDisks.remove(node);
+        stalledDisks.remove(node);
         node.crash();
     }
 
@@ -197,14 +204,15 @@ final class ReplicaFaults {
     void stallDisk(ClusteredNode node) {
         trouble("stalled disks", "stall the disk of " + node.name());
         badDisks.add(node);
+        stalledDisks.putIfAbsent(node, cluster.nowMillis());
         node.broker().stallDisk(Integer.MAX_VALUE);
     }
 
-    /** The node's store still reads and writes, but no flush returns until {@link #healDisk}. */
+    /** As {@link #stallDisk}, and the catalog's loop hangs too, as in a flush. Its event loops still serve clients. */
     void freezeDisk(ClusteredNode node) {
+        stallDisk(node);
         trouble("frozen disks", "freeze the disk of " + node.name());
-        badDisks.add(node);
-        node.store().holdFlushes(true);
+        node.broker().pause(node.broker().broker().commands().loop(), true);
     }
 
     void fillDisk(ClusteredNode node) {
@@ -217,8 +225,10 @@ final class ReplicaFaults {
     void healDisk(ClusteredNode node) {
         if (badDisks.remove(node)) {
             cluster.trace("heal the disk of " + node.name());
+            stalledDisks.remove(node);
+            node.clusterNode().setDiskStalled(false);
             node.broker().stallDisk(0);
-            node.store().holdFlushes(false);
+            node.broker().pause(node.broker().broker().commands().loop(), node.isPaused());
             node.broker().paceDisk(false);
             node.disks().fillMessageDisk(false);
         }

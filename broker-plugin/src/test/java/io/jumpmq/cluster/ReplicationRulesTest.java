@@ -6,11 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.runtime.QueueRegistry;
-import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.store.SimulatedDisks;
 import java.io.IOException;
 import java.time.Duration;
@@ -205,17 +203,6 @@ class ReplicationRulesTest extends ReplicationScenario {
         follower.store().holdFlushes(false);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {2, 3})
-    void aFollowerReturnsWithEveryMessageWhereverTheLastReadEnds(int missed) throws IOException {
-        start(3, Map.of(), node -> node.limits(new TransferLimits(2, 1 << 16, 1, 1 << 16, 1 << 16), 1 << 16));
-        faults.crash(otherFollower);
-        List<String> names = publish(leader, missed);
-        startAll();
-
-        assertThat(cluster.flushed(queue, otherFollower)).containsExactlyElementsOf(names);
-    }
-
     // Slowness never shrinks the in-sync set below the minimum.
 
     @Test
@@ -398,26 +385,6 @@ class ReplicationRulesTest extends ReplicationScenario {
         assertThat(millisUntil("the confirm", () -> !publisher.confirmed.isEmpty()))
                 .isBetween(5_000L, 9_000L);
         assertThat(hold(otherFollower, 3).received()).isEqualTo(names);
-    }
-
-    /** A candidate may lead later without a comparison, so it must not miss a confirmed message. */
-    @Test
-    void nothingIsConfirmedWhileThereIsACandidate() throws IOException {
-        start(5);
-        QueueClient publisher = cluster.connect(leader, queue);
-        publisher.publish(1);
-        awaitConfirms(publisher);
-        faults.stallDisk(leader); // It can ask to do without the candidate only after the catalog has lost its quorum.
-        Incarnation next = otherFollower.broker().broker().incarnation().next(0);
-        var unused = cluster.ask(follower, new Command.ReportRestart(next, List.of(), false));
-        cluster.run(100);
-        faults.pause(otherFollower);
-        bystanders().forEach(faults::pause);
-        faults.healDisk(leader);
-        publisher.publish(1);
-
-        expectNoAnswer(publisher, 1_000);
-        assertThat(queue.set().isCandidate(otherFollower.id())).isTrue();
     }
 
     private SimulatedDisks imageOf(ClusteredNode node) {

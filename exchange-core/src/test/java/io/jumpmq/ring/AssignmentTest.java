@@ -38,6 +38,19 @@ class AssignmentTest {
     }
 
     @Test
+    void anAnonymousMemberIsForgottenWhenItLeaves() {
+        Assignment before = named(16, 1).join("new", 1, false);
+
+        Assignment after = before.edit().leave("new", 1).apply();
+
+        assertThat(after.member("new")).isNull();
+        assertThat(after.bucketCount()).isEqualTo(16);
+        assertThat(after.forEachMove(
+                        before, (bucket, from, to) -> assertThat(to).isEqualTo("m0")))
+                .isEqualTo(8);
+    }
+
+    @Test
     void aNewMemberTakesBorrowedBucketsFirst() {
         Assignment twelve = named(4_096, 12);
 

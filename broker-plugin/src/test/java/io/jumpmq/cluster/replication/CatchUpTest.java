@@ -1,0 +1,119 @@
+package io.jumpmq.cluster.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.queue.Settlement;
+import java.io.IOException;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A follower becomes equal to its leader. Each read takes two messages, and waits for the flush of the one before. */
+class CatchUpTest extends ThreeReplicas {
+    private void expectInSyncWith(String... bodies) {
+        pass(500);
+        assertThat(c.flushed()).containsExactly(bodies);
+        assertThat(a.decided().inSync()).contains(c.id);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 5})
+    void theLastMessageArrivesWhereverAReadEnds(int count) {
+        ReplicaSet set = leaveBehindC();
+        String[] bodies = IntStream.range(0, count).mapToObj(Integer::toString).toArray(String[]::new);
+        a.publish(bodies);
+        adopt(set, c);
+
+        expectInSyncWith(bodies);
+    }
+
+    @Test
+    void missedDeletionsAndDeliveryCountsArrive() {
+        a.publish("1", "2");
+        pass(100);
+        ReplicaSet set = leaveBehindC();
+        a.take(Settlement.ACK);
+        a.take(Settlement.REQUEUE);
+        adopt(set, c);
+
+        expectInSyncWith("2*");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void changesArriveThatHappenBetweenReadsOrDuringOne(boolean isDuringARead) {
+        ReplicaSet set = leaveBehindC();
+        a.publish("1", "2", "3", "4", "5");
+        c.store.holdFlushes(true);
+        adopt(set, c);
+        a.node.stallDisk(isDuringARead ? 200 : 0);
+        c.store.holdFlushes(!isDuringARead);
+        pass(100);
+        IntStream.range(0, 3).forEach(unused -> a.take(Settlement.ACK));
+        a.take(Settlement.REQUEUE);
+        a.publish("6", "7");
+        assertThat(a.decided().inSync()).doesNotContain(c.id);
+        c.store.holdFlushes(false);
+
+        expectInSyncWith("4*", "5", "6", "7");
+    }
+
+    @Test
+    void aFollowerThatOverrunsTheWindowGetsTheRestFromTheStore() {
+        c.store.holdFlushes(true);
+        adopt(leaveBehindC(), c);
+        String[] bodies = {"x".repeat(20_000), "2", "3", "4"};
+        a.publish(bodies);
+        c.store.holdFlushes(false);
+
+        expectInSyncWith(bodies);
+    }
+
+    @Test
+    void aMessageThatTheLeaderCannotReadComesFromAnotherFollower() {
+        ReplicaSet set = leaveBehindC();
+        a.publish("damaged", "2", "3");
+        pass(100);
+        assertThat(a.disks.damage("damaged")).isTrue();
+        adopt(set, c);
+
+        expectInSyncWith("damaged", "2", "3");
+        assertThat(a.flushed()).contains("damaged");
+    }
+
+    @Test
+    void aFormerLeaderDeletesWhatOnlyItHas() {
+        a.publish("shared");
+        pass(100);
+        ReplicaSet set = ledByB().withInSync(b, c);
+        adopt(set, b, c);
+        a.publish("late");
+        b.publish("new");
+        pass(1_100);
+        adopt(set, a);
+
+        assertThat(a.flushed()).containsExactly("shared", "new");
+        assertThat(a.confirmed).containsExactly("shared");
+    }
+
+    /** A candidate with the leader's progress could win an election without the messages. */
+    @Test
+    void aFollowerSharesTheLeadersProgressOnlyWhenItLacksNothing() throws IOException {
+        Progress before = c.progress();
+        ReplicaSet set = leaveBehindC();
+        a.publish("1", "2", "3");
+        c.store.holdFlushes(true);
+        adopt(set, c);
+        a.publish("4");
+        a.node.stallDisk(300);
+        c.store.holdFlushes(false);
+        pass(200);
+        assertThat(c.progress()).isEqualTo(before);
+
+        expectInSyncWith("1", "2", "3", "4");
+        assertThat(c.progress()).isGreaterThan(before).isEqualTo(a.progress());
+    }
+}

@@ -1,0 +1,168 @@
+package io.jumpmq.cluster.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.queue.Progress;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** When a replica leads, follows, hands over and asks for an election. */
+class RolesTest extends ThreeReplicas {
+    @Test
+    void aLeaderStopsAsSoonAsItLearnsOfANewEpoch() {
+        ReplicaSet old = a.decided();
+        c.store.holdFlushes(true);
+        a.publish("m");
+        a.run(() -> a.replica.learn(ledByB().withInSync(a, b, c)));
+        c.store.holdFlushes(false);
+        adopt(old, a);
+
+        assertThat(a.running()).isNull();
+        assertThat(a.confirmed).isEmpty();
+    }
+
+    @Test
+    void aFollowerTakesNothingFromAnEarlierEpochOfTheSameLeader() {
+        Next next = next();
+        next.epoch = 2;
+        ReplicaSet newer = next.withInSync(a, b, c);
+        c.run(() -> c.replica.learn(newer));
+        a.publish("m");
+        pass(200);
+        assertThat(c.flushed()).isEmpty();
+        assertThat(a.confirmed).isEmpty();
+
+        adopt(newer, a, b, c);
+        assertThat(a.confirmed).containsExactly("m");
+    }
+
+    @Test
+    void aReplicaFollowsOnlyInItsGenerationAndAfterItsStartIsRecorded() {
+        ReplicaSet set = leaveBehindC();
+        a.publish("m");
+        pass(100);
+        c.adopt(set, false);
+        pass(100);
+        assertThat(c.flushed()).isEmpty();
+
+        adopt(set, c);
+        assertThat(c.flushed()).containsExactly("m");
+    }
+
+    @Test
+    void aReplicaLeadsNeitherOutOfSyncNorInTheEpochOfAnotherIncarnation() {
+        Next next = ledByB();
+        adopt(next.withInSync(), b);
+        assertThat(b.running()).isNull();
+
+        next.leader = b.incarnation().next(0);
+        adopt(next.withInSync(b), b);
+        assertThat(b.running()).isNull();
+    }
+
+    @Test
+    void aLeaderServesOnlyWhileTheMinimumResponds() {
+        a.run(() -> a.shared.setUnresponsive(Set.of(b.id, c.id)));
+        assertThat(a.running()).isNull();
+
+        a.run(() -> a.shared.setUnresponsive(Set.of(c.id)));
+        assertThat(a.running()).isNotNull();
+    }
+
+    @Test
+    void aLeaderAsksForANewEpochBeforeItsPositionsRunOut() {
+        a.run(() -> a.running().continueFrom(a.decided().lastPosition() - 1_000));
+        a.run(a.replica::review);
+
+        assertThat(a.running()).isNull();
+        assertThat(a.decided().epoch()).isEqualTo(2);
+    }
+
+    private void beginHandOverThatCannotBecomeSafe() {
+        b.store.holdFlushes(true);
+        c.store.holdFlushes(true);
+        a.publish("m");
+        Next next = next();
+        next.successor = c.id;
+        adopt(next.withInSync(a, b, c), a);
+        pass(1_500);
+    }
+
+    @Test
+    void aHandOverWaitsUntilAllIsSafe() {
+        beginHandOverThatCannotBecomeSafe();
+        a.publish("too late");
+        assertThat(a.decided().leader()).isEqualTo(a.incarnation());
+
+        all.forEach(one -> one.store.holdFlushes(false));
+        pass(3_000);
+        a.publish("still too late");
+        pass(100);
+        assertThat(a.decided().leader()).isEqualTo(c.incarnation());
+        assertThat(a.confirmed).containsExactly("m");
+    }
+
+    @Test
+    void theQueueRunsAgainWhenAHandOverTimesOut() {
+        beginHandOverThatCannotBecomeSafe();
+        pass(3_000);
+        all.forEach(one -> one.store.holdFlushes(false));
+        a.publish("later");
+        pass(300);
+
+        assertThat(a.decided().leader()).isEqualTo(a.incarnation());
+        assertThat(a.confirmed).contains("later");
+    }
+
+    @Test
+    void aSlowLeaderHandsOverToAFollowerThatHasFlushed() {
+        a.node.stallDisk(10_000);
+        b.store.holdFlushes(true);
+        a.publish("m");
+        pass(1_800);
+        assertThat(a.decided().leader()).isEqualTo(a.incarnation());
+
+        pass(500);
+        assertThat(a.decided().leader()).isEqualTo(c.incarnation());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLeaderThatIsLowOnDiskSpaceHandsOverIfTheOthersAreAMajority(boolean areBothUp) {
+        if (!areBothUp) {
+            links.leave(3);
+        }
+        a.node.paceDisk(true);
+        a.disks.fillMessageDisk(true);
+        for (int i = 0; i < 100 && !a.shared.isDiskFull(); i++) {
+            a.publish("x".repeat(4_000));
+            pass(60);
+        }
+        pass(1_800);
+
+        assertThat(a.shared.isDiskFull()).isTrue();
+        assertThat(a.decided().leader()).isEqualTo((areBothUp ? b : a).incarnation());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {4, 5})
+    void aCandidateAsksForAnElectionAfterFiveSecondsIfAllNodesKnowThatRequest(int catalogVersion) {
+        c.apply(new Change.CatalogVersionRaised(catalogVersion));
+        Next next = next();
+        next.candidates = List.of(new ReplicaSet.Candidate(c.id, Progress.NONE, false));
+        adopt(next.withInSync(a), c);
+        pass(1_000);
+        c.apply(new Change.AvailabilityChanged(new NodeAvailability(1, List.of(a.id), List.of(), List.of())));
+        pass(4_700);
+        assertThat(c.decided().leader()).isEqualTo(a.incarnation());
+
+        pass(500);
+        assertThat(c.decided().leader()).isEqualTo((catalogVersion == 5 ? c : a).incarnation());
+    }
+}
