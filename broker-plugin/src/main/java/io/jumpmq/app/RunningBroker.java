@@ -540,7 +540,10 @@ final class RunningBroker implements AutoCloseable {
         if (!loops.settle(STOP_HOPS, STOP_MILLIS)) {
             LOG.warn("Shutdown timed out waiting for in-flight client operations; some messages may be redelivered");
         }
+        awaitQueues(node.broker().queues().stopForwarding(), "dead letters or delayed messages may arrive twice");
         if (cluster != null) {
+            awaitQueues(node.broker().queues().stopConfirming(), "other nodes may send some messages again");
+            loops.settle(STOP_HOPS, STOP_MILLIS); // The confirms reach the links.
             stop("the cluster links", cluster::close);
         }
         Map<Long, Long> seen = store == null ? Map.of() : seen();
@@ -575,17 +578,22 @@ final class RunningBroker implements AutoCloseable {
         }
     }
 
-    /** Up to where the queues have delivered: the next start need not call everything redelivered then. */
-    private Map<Long, Long> seen() {
-        Map<Long, CompletableFuture<Long>> answers = node.broker().queues().noteSeen();
+    private static void awaitQueues(CompletableFuture<?> done, String consequence) {
         try {
-            CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
-                    .get(STOP_MILLIS, TimeUnit.MILLISECONDS);
+            done.get(STOP_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
-            LOG.warn("Shutdown timed out waiting for some queues; all their messages will be marked as redelivered");
+            LOG.warn("Shutdown timed out waiting for some queues; {}", consequence);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Up to where the queues have delivered: the next start need not call everything redelivered then. */
+    private Map<Long, Long> seen() {
+        Map<Long, CompletableFuture<Long>> answers = node.broker().queues().noteSeen();
+        awaitQueues(
+                CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new)),
+                "all their messages will be marked as redelivered");
         Map<Long, Long> seen = new HashMap<>();
         // Of one that has not answered, all counts as delivered.
         answers.forEach((queue, answer) -> seen.put(queue, answer.getNow(Long.MAX_VALUE)));

@@ -88,6 +88,7 @@ final class Forwarder {
     private boolean awaitsCatalog;
     private int unanswered;
     private int pauses;
+    private Runnable onAllAnswered = () -> {};
 
     /** @param onCredit called on any thread when messages may be sent again */
     Forwarder(QueueContext context, Loop home, QueueMailbox mailbox, Runnable onCredit) {
@@ -113,16 +114,33 @@ final class Forwarder {
 
     /** Answers in a call of its own, because the queue's core may be at work. */
     private void answer(Answer answer, PublishOutcome outcome, @Nullable QueueRecord queue, Failures failures) {
-        mailbox.send(home, () -> {
-            unanswered--;
-            Result result = switch (outcome) {
-                case ACCEPTED, DEAD_LETTERED -> Result.DONE;
-                case DELETED -> Result.DELETED;
-                case UNROUTABLE, REFUSED, UNREACHABLE, STALE, UNKNOWN ->
-                    failures.retries(outcome, queue) ? Result.FAILED : Result.DONE;
-            };
-            answer.answered(result, home.nowMillis());
-        });
+        mailbox.send(
+                home,
+                () -> {
+                    Result result = switch (outcome) {
+                        case ACCEPTED, DEAD_LETTERED -> Result.DONE;
+                        case DELETED -> Result.DELETED;
+                        case UNROUTABLE, REFUSED, UNREACHABLE, STALE, UNKNOWN ->
+                            failures.retries(outcome, queue) ? Result.FAILED : Result.DONE;
+                    };
+                    answer.answered(result, home.nowMillis());
+                    countAnswer();
+                },
+                this::countAnswer);
+    }
+
+    private void countAnswer() {
+        if (--unanswered == 0) {
+            onAllAnswered.run();
+        }
+    }
+
+    /** Runs an action as soon as no message is in flight. */
+    void whenAllAnswered(Runnable action) {
+        onAllAnswered = action;
+        if (unanswered == 0) {
+            action.run();
+        }
     }
 
     private void sendTo(QueuePort target, Message message, Publication.Settlement settlement) {
@@ -147,7 +165,7 @@ final class Forwarder {
 
     /** Whether another message may be sent. If not, an answer or a call of {@code onCredit} follows. */
     boolean hasCredit() {
-        if (pauses > 0 || mustAwaitCatalog()) {
+        if (pauses > 0 || !context.queues().isForwarding() || mustAwaitCatalog()) {
             return false;
         }
         QueuePort target = lastTarget;

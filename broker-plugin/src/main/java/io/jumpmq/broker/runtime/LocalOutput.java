@@ -11,7 +11,6 @@ import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueEntry;
-import io.jumpmq.broker.queue.QueueLeader;
 import io.jumpmq.broker.queue.QueueOutput;
 import io.jumpmq.broker.queue.QueueSettings;
 import io.jumpmq.broker.queue.UnusedReason;
@@ -119,9 +118,8 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
         return forwarder.hasCredit();
     }
 
-    /** See {@link QueueLeader#pauseDeadLetters}. */
-    boolean pauseDeadLetters() {
-        return forwarder.pause();
+    Forwarder forwarder() {
+        return forwarder;
     }
 
     @Override

@@ -23,6 +23,8 @@ final class LocalPublishes {
     private final Stamps stamps;
     private final SafetyWaits safety;
 
+    private boolean isConfirming = true;
+
     final Receiver<Message> unconfirmed = this::publish;
     final Receiver<Publication> confirmed = this::publish;
     final Receiver<NumberedPublish> numbered = this::publish;
@@ -46,6 +48,11 @@ final class LocalPublishes {
         this.safety = safety;
     }
 
+    /** Turns away all later publishes that need an answer. */
+    void stopConfirming() {
+        isConfirming = false;
+    }
+
     private void publish(Message message) {
         if (!mailbox.isOpen()) {
             mailbox.run(() -> publish(message), this::drop, message.footprint());
@@ -60,7 +67,7 @@ final class LocalPublishes {
     private void publish(Publication publication) {
         if (!mailbox.isOpen()) {
             mailbox.run(() -> publish(publication), () -> turnAway(publication), publication.footprint());
-        } else if (deletion.isOpen()) {
+        } else if (isConfirming && deletion.isOpen()) {
             core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
             mailbox.worked();
         } else {
@@ -73,7 +80,7 @@ final class LocalPublishes {
         Stamps.History history = stamps.of(publish.origin());
         if (!mailbox.isOpen()) {
             mailbox.run(() -> publish(publish), () -> turnAway(publication), publish.footprint());
-        } else if (history == null || !deletion.isOpen()) {
+        } else if (history == null || !isConfirming || !deletion.isOpen()) {
             stamps.forget(publish.origin()); // If its next publish were taken, this one would count as consumed.
             turnAway(publication);
         } else if (publish.isStale() && history.isNew(publish.number())) {

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.elastic.ElasticFigures;
 import io.jumpmq.broker.elastic.ElasticSnapshot;
 import io.jumpmq.broker.loop.Loop;
@@ -146,7 +147,7 @@ final class LocalQueue implements QueueLeader {
 
     @Override
     public boolean pauseDeadLetters() {
-        return output.pauseDeadLetters();
+        return output.forwarder().pause();
     }
 
     @Override
@@ -209,6 +210,24 @@ final class LocalQueue implements QueueLeader {
             resumptions.refuse(new QueueReply.Unreachable<>());
             deletion.deleted();
             gets.answer();
+        });
+    }
+
+    /** See {@link QueueRegistry#stopForwarding}. Any thread. */
+    void whenForwarded(Runnable done) {
+        loop.submit(output.forwarder()::whenAllAnswered, done);
+    }
+
+    /** See {@link QueueRegistry#stopConfirming}. Any thread. */
+    void stopConfirming(Runnable done) {
+        ReplicaSet set = queue.replicas();
+        if (set != null && set.minimum() > 1) {
+            done.run();
+            return;
+        }
+        loop.submit(Runnable::run, (Runnable) () -> {
+            publishes.stopConfirming();
+            checkpoint(loop, reply -> done.run());
         });
     }
 

@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.QueuePort;
 import io.jumpmq.broker.queue.WriteBehind;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.metrics.QueueEvent;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,7 @@ public final class QueueRegistry {
 
     private volatile long newestQueue;
     private volatile boolean isExpirySuspended;
+    private volatile boolean isForwarding = true;
     private volatile int defaultDeliveryLimit = Integer.MAX_VALUE;
     private volatile ConsumerExit consumerExit = ConsumerExit.LEFT;
     private volatile BiConsumer<QueueRecord, QueueEvent> events = (queue, event) -> {};
@@ -158,6 +160,39 @@ public final class QueueRegistry {
     /** Pages out what the queues can, under memory pressure. */
     public void pageOut() {
         local.values().forEach(LocalQueue::pageOut);
+    }
+
+    /**
+     * The node stops: its queues send no more dead letters or delayed messages.
+     *
+     * @return completed when those in flight are answered; the next start would send an unanswered one again
+     */
+    public CompletableFuture<?> stopForwarding() {
+        isForwarding = false;
+        return awaitEach(LocalQueue::whenForwarded);
+    }
+
+    boolean isForwarding() {
+        return isForwarding;
+    }
+
+    /**
+     * The node stops: the queues that no other node takes over turn away publishes that need a confirm.
+     *
+     * @return completed when all earlier ones are confirmed; another node would send an unconfirmed one again
+     */
+    public CompletableFuture<?> stopConfirming() {
+        return awaitEach(LocalQueue::stopConfirming);
+    }
+
+    private CompletableFuture<?> awaitEach(BiConsumer<LocalQueue, Runnable> step) {
+        List<CompletableFuture<?>> all = new ArrayList<>();
+        for (LocalQueue queue : local.values()) {
+            CompletableFuture<?> done = new CompletableFuture<>();
+            all.add(done);
+            step.accept(queue, () -> done.complete(null));
+        }
+        return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new));
     }
 
     /** Asks each queue, by its id, up to where it has delivered: {@link MessageQueue#noteSeen}. */
