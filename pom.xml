@@ -389,6 +389,20 @@
         <plugin>
           <artifactId>maven-shade-plugin</artifactId>
           <version>${shade-plugin.version}</version>
+          <configuration>
+            <filters>
+              <filter>
+                <!-- The broker needs only the gamma function. -->
+                <artifact>org.apache.commons:commons-math3</artifact>
+                <includes>
+                  <include>META-INF/*.txt</include>
+                  <include>org/apache/commons/math3/exception/**</include>
+                  <include>org/apache/commons/math3/special/**</include>
+                  <include>org/apache/commons/math3/util/**</include>
+                </includes>
+              </filter>
+            </filters>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>

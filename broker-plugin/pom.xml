@@ -244,7 +244,7 @@
             <configuration>
               <outputFile>${jumpmq.jar}</outputFile>
               <createDependencyReducedPom>false</createDependencyReducedPom>
-              <filters>
+              <filters combine.children="append">
                 <filter>
                   <artifact>*:*</artifact>
                   <excludes>
@@ -255,6 +255,21 @@
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                     <exclude>module-info.class</exclude>
                   </excludes>
+                </filter>
+                <filter>
+                  <!-- What KeyFormats needs to parse and decrypt private keys. The provider skips missing algorithms. -->
+                  <artifact>org.bouncycastle:*</artifact>
+                  <includes>
+                    <include>%regex[org/bouncycastle/(asn1|crypto|jcajce|math/ec|operator|pkcs)/[^/]+]</include>
+                    <include>%regex[org/bouncycastle/asn1/(anssi|cryptopro|gm|misc|nist|pkcs|sec|teletrust|x509|x9)/.+]</include>
+                    <include>%regex[org/bouncycastle/.+/(.+ObjectIdentifiers|[CG]CMParameters).class]</include>
+                    <include>%regex[org/bouncycastle/crypto/(constraints|digests|engines|fpe|generators|io)/.+]</include>
+                    <include>%regex[org/bouncycastle/crypto/(macs|modes|paddings|params|util)/.+]</include>
+                    <include>%regex[org/bouncycastle/jcajce/(interfaces|io|spec|util|provider/(config|digest|kdf|symmetric|util))/.+]</include>
+                    <include>%regex[org/bouncycastle/jce/(provider/BouncyCastle|spec/).+]</include>
+                    <include>%regex[org/bouncycastle/.+KeyFactorySpi.+]</include>
+                    <include>%regex[org/bouncycastle/(internal|math/(ec/endo|raw)|openssl|pkcs/jcajce|util)/.+]</include>
+                  </includes>
                 </filter>
               </filters>
               <transformers>
@@ -713,8 +728,8 @@
       </build>
     </profile>
     <profile>
-      <!-- What clients see of one broker they see of three nodes, with each connection to another one. -->
-      <id>as-a-cluster</id>
+      <!-- Tests that run a second time in another setting. -->
+      <id>repeated-tests</id>
       <activation>
         <property>
           <name>!it.test</name>
@@ -726,6 +741,27 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <executions>
               <execution>
+                <!-- The server's jar has only parts of two libraries. These tests show that they suffice. -->
+                <id>trimmed-jar</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <classesDirectory>${jumpmq.jar}</classesDirectory>
+                  <classpathDependencyExcludes>
+                    <exclude>org.apache.commons:commons-math3</exclude>
+                    <exclude>org.bouncycastle:*</exclude>
+                  </classpathDependencyExcludes>
+                  <forkCount>1</forkCount>
+                  <reportNameSuffix>trimmed-jar</reportNameSuffix>
+                  <includes>
+                    <include>io/jumpmq/metrics/ChiSquaredTest.java</include>
+                    <include>io/jumpmq/transport/KeyFormatsTest.java</include>
+                  </includes>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- What clients see of one broker they see of three nodes, with each connection to another one. -->
                 <id>as-a-cluster</id>
                 <goals>
                   <goal>integration-test</goal>

@@ -53,7 +53,7 @@
                   <exclude>org.slf4j:*</exclude>
                 </excludes>
               </artifactSet>
-              <filters>
+              <filters combine.children="append">
                 <filter>
                   <!-- The plugin cannot relocate these, so they could hide files of the application's own libraries. -->
                   <artifact>*:*</artifact>
@@ -66,19 +66,8 @@
                     <exclude>META-INF/native-image/**</exclude>
                     <exclude>META-INF/services/reactor.*</exclude>
                     <exclude>META-INF/versions/**</exclude>
-                    <exclude>assets/**</exclude>
                     <exclude>schema/**</exclude>
                   </excludes>
-                </filter>
-                <filter>
-                  <!-- The broker needs only the gamma function. -->
-                  <artifact>org.apache.commons:commons-math3</artifact>
-                  <includes>
-                    <include>META-INF/*.txt</include>
-                    <include>org/apache/commons/math3/exception/**</include>
-                    <include>org/apache/commons/math3/special/**</include>
-                    <include>org/apache/commons/math3/util/**</include>
-                  </includes>
                 </filter>
               </filters>
               <relocations>

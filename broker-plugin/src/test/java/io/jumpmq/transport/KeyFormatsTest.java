@@ -55,6 +55,9 @@ class KeyFormatsTest {
         "rsa, pkcs8 -topk8 -v2 aes-256-cbc, BEGIN ENCRYPTED PRIVATE KEY",
         "ec, pkcs8 -topk8 -v2 des3, BEGIN ENCRYPTED PRIVATE KEY",
         "ec, pkcs8 -topk8 -v1 PBE-SHA1-3DES, BEGIN ENCRYPTED PRIVATE KEY",
+        "ec, pkcs8 -topk8 -v1 PBE-SHA1-2DES, BEGIN ENCRYPTED PRIVATE KEY",
+        "ec, pkcs8 -topk8 -v2 aes-128-cbc -v2prf hmacWithSHA1, BEGIN ENCRYPTED PRIVATE KEY",
+        "ec, pkcs8 -topk8 -v2 aes-192-cbc -v2prf hmacWithSHA512, BEGIN ENCRYPTED PRIVATE KEY",
         "ed, pkcs8 -topk8 -scrypt, BEGIN ENCRYPTED PRIVATE KEY"
     })
     void readsTheKeysThatOpensslWrites(String name, String command, String marker) throws Exception {
