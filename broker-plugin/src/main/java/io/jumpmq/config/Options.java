@@ -73,7 +73,7 @@ public final class Options {
             -1,
             "The delivery limit of this node's quorum queues, unless an argument or a policy sets one. -1 means "
                     + "no limit; RabbitMQ 4 uses 20. Set the same value on all nodes. With a limit, NServiceBus "
-                    + "needs jumpmq.rabbitmq_version = 4.2.0.");
+                    + "needs jumpmq.rabbitmq_version set to 4.2.0.");
     public static final Option<Boolean> DEFAULT_TAGS = new Option<>(
             "default_user_tags.*",
             Kind.truth(),
