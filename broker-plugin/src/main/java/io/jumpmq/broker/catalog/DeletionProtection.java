@@ -22,8 +22,12 @@ public final class DeletionProtection {
         }
     }
 
+    public static boolean isSupported(ClusterRecord cluster) {
+        return cluster.allKnow(VERSION);
+    }
+
     static void requireSupported(ClusterRecord cluster) {
-        if (!cluster.allKnow(VERSION)) {
+        if (!isSupported(cluster)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "deletion protection is not supported by all nodes of the cluster: finish the upgrade first");

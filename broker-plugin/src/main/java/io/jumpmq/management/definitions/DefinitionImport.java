@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSetting;
@@ -213,7 +214,11 @@ final class DefinitionImport {
                         (fields.has("tags") ? fields : metadata).node().get("tags")),
                 streams ? "" : AccessResources.queueType(fields)));
         if (fields.truth("protected_from_deletion", metadata.truth("protected_from_deletion", false))) {
-            commands.add(element.place, new Command.SetVhostProtection(element.name, true));
+            if (DeletionProtection.isSupported(node.broker().catalog().cluster())) {
+                commands.add(element.place, new Command.SetVhostProtection(element.name, true));
+            } else {
+                element.warn("it is not protected from deletion: import it again when all nodes are upgraded");
+            }
         }
         if (fields.node().path("limits").isObject()
                 && !fields.node().path("limits").isEmpty()) {
@@ -228,9 +233,6 @@ final class DefinitionImport {
         }
         if (streams) {
             element.warn(NO_STREAMS + ": its default queue type is classic");
-        }
-        if (metadata.node().path("protected_from_deletion").asBoolean()) {
-            element.warn("protection from deletion is not supported");
         }
     }
 

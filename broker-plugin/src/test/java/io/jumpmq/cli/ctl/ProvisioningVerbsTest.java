@@ -49,7 +49,7 @@ class ProvisioningVerbsTest {
     void theStepsAfterAnUpgradeSucceed() {
         ctl(0, "enable_feature_flag", "rabbitmq_4.0.0");
         ctl(0, "post_upgrade");
-        ctl(0, "check_protocol_listener", "amqp091");
+        ctl(0, "check_protocol_listener", "amqp10");
     }
 
     @Test
@@ -92,7 +92,7 @@ class ProvisioningVerbsTest {
         String definitions = api.get("definitions").text();
         ctl(0, "disable_vhost_deletion_protection", "vault");
         ctl(0, "delete_vhost", "vault");
-        api.post("definitions?report=true", definitions).expect(200);
+        api.post("definitions", definitions).expect(204);
         ctl(CtlException.UNAVAILABLE, "delete_vhost", "vault");
     }
 }
