@@ -9,6 +9,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
+import io.jumpmq.app.CapturedLog;
 import io.jumpmq.app.EmbeddedCluster;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.CommandLineRun;
@@ -200,7 +201,12 @@ class ReplicaOperatorsTest {
             succeed("queues add_member q n3");
             awaitInSync("q", 3);
             double epoch = metric("rabbitmq_raft_term", Map.of("queue", "q"));
-            succeed("queues transfer_leadership q n3");
+            try (CapturedLog log = new CapturedLog("jumpmq.replication")) {
+                succeed("queues transfer_leadership q n3");
+                await().untilAsserted(() -> assertThat(log.lines())
+                        .containsOnlyOnce(
+                                "INFO The leader of queue 'q' in vhost '/' changed from node 'n1' to node 'n3'"));
+            }
             assertThat(queue("q").path("leader").asText()).isEqualTo("n3");
             assertThat(queue("q").at("/replication/epoch").asDouble()).isEqualTo(epoch + 1);
             api.ask("DELETE", "queues/quorum/%2F/q/replicas/delete", "{\"node\":\"n1\"}")

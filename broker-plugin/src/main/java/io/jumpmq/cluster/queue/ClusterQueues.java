@@ -4,6 +4,7 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -35,12 +36,16 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The queues of a cluster. Each has a {@link FailoverQueue} as its port, which this class keeps pointed at the leader that the catalog
  * names: on this node, or behind a lane. It also serves this node's leaders to other nodes.
  */
 public final class ClusterQueues implements QueuePlacement {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.replication");
+
     private final Incarnation self;
     private final List<Loop> loops;
     private final List<MessageFormat> formats;
@@ -165,7 +170,24 @@ public final class ClusterQueues implements QueuePlacement {
         port.follow(next);
         if (!before.leadsTo(next.site())) {
             closeRemote(before);
+            logTakeOver(queue, before.site().node().node());
         }
+    }
+
+    /** Only the new leader's incarnation logs the change, so replaying the catalog at a start logs nothing. */
+    private void logTakeOver(QueueRecord queue, NodeId previous) {
+        if (queue.home().equals(self)) {
+            LOG.info(
+                    "The leader of {} changed from node '{}' to node '{}'",
+                    queue,
+                    nameOf(previous),
+                    nameOf(self.node()));
+        }
+    }
+
+    private String nameOf(NodeId node) {
+        Member member = parts().node.commands().catalog().cluster().member(node);
+        return member == null ? node.toString() : member.name();
     }
 
     @Override
