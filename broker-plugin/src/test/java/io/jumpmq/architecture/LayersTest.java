@@ -11,7 +11,10 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The map of the code, kept true: each line may use only the lines below it. */
 class LayersTest {
@@ -23,7 +26,7 @@ class LayersTest {
     void dependenciesPointDown() {
         layeredArchitecture()
                 .consideringOnlyDependenciesInAnyPackage("io.jumpmq..")
-                .withOptionalLayers(true)
+                .ensureAllClassesAreContainedInArchitecture()
                 .layer("app")
                 .definedBy("io.jumpmq.app..", "io.jumpmq.junit..")
                 .layer("cli and config")
@@ -43,6 +46,8 @@ class LayersTest {
                 .definedBy("io.jumpmq.security..")
                 .layer("codec and counters")
                 .definedBy("io.jumpmq.amqp..", "io.jumpmq.metrics..")
+                .layer("gossip")
+                .definedBy("io.jumpmq.gossip..")
                 .layer("text files")
                 .definedBy("io.jumpmq.text..")
                 .layer("values")
@@ -65,6 +70,10 @@ class LayersTest {
                 .mayOnlyBeAccessedByLayers("app", "cli and config", "rim", "session", "broker")
                 .whereLayer("codec and counters")
                 .mayOnlyBeAccessedByLayers("app", "cli and config", "rim", "session", "broker", "security")
+                .whereLayer("gossip")
+                .mayOnlyBeAccessedByLayers("app", "rim")
+                .whereLayer("text files")
+                .mayNotAccessAnyLayer()
                 .whereLayer("text files")
                 .mayOnlyBeAccessedByLayers("app", "cli and config", "rim")
                 .check(CLASSES);
@@ -102,13 +111,10 @@ class LayersTest {
     }
 
     @Test
-    void aProtocolIsKnownToWhoJoinsItToTheOthersAlone() {
-        noClasses()
-                .that()
-                .resideOutsideOfPackages("io.jumpmq.session.amqp091..", "io.jumpmq.app..")
+    void commandsAndSettingsDoNotKnowEachOther() {
+        slices().matching("io.jumpmq.(cli|config)..")
                 .should()
-                .dependOnClassesThat()
-                .resideInAPackage("io.jumpmq.session.amqp091..")
+                .notDependOnEachOther()
                 .check(CLASSES);
     }
 
@@ -122,14 +128,23 @@ class LayersTest {
                 .check(CLASSES);
     }
 
-    @Test
-    void onlyTheOauthPackageUsesTheJoseLibrary() {
+    @ParameterizedTest
+    @CsvSource({
+        "com.nimbusds.., io.jumpmq.oauth..",
+        "io.jumpmq.session.amqp091.., io.jumpmq.session.amqp091.. io.jumpmq.app..",
+        "io.jumpmq.session.amqp10.., io.jumpmq.session.amqp10.. io.jumpmq.app.. io.jumpmq.cli.perf..",
+        "io.microraft.., io.jumpmq.cluster.. io.jumpmq.store..",
+        "io.undertow.., io.jumpmq.management..",
+        "org.apache.qpid.., io.jumpmq.session.amqp10.. io.jumpmq.cli.perf..",
+        "org.bouncycastle.., io.jumpmq.transport.."
+    })
+    void onlyTheListedPackagesUseALibraryOrProtocol(String used, String users) {
         noClasses()
                 .that()
-                .resideOutsideOfPackage("io.jumpmq.oauth..")
+                .resideOutsideOfPackages(users.split(" ", -1))
                 .should()
                 .dependOnClassesThat()
-                .resideInAPackage("com.nimbusds..")
+                .resideInAPackage(used)
                 .check(CLASSES);
     }
 
@@ -156,7 +171,9 @@ class LayersTest {
                 .resideInAnyPackage("java.nio.file..", "java.nio.channels..", "io.netty.channel..")
                 .orShould()
                 .dependOnClassesThat()
-                .haveFullyQualifiedName("java.lang.Thread")
+                .haveNameMatching("java.(lang.Thread|time.Clock|util.Timer|.*Executors|io.\\w*File\\w*|net.\\w*Socket)")
+                .orShould()
+                .callMethod(Instant.class, "now")
                 .orShould()
                 .callMethod(System.class, "nanoTime")
                 .orShould()
