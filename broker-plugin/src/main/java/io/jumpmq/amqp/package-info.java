@@ -1,6 +1,6 @@
 /**
- * AMQP 0-9-1 with RabbitMQ's extensions as bytes and values: frames, methods, content properties. A codec only; it decides
- * nothing and keeps nothing but the place in a buffer.
+ * The codec of AMQP 0-9-1 and RabbitMQ's extensions: frames, methods and content properties. It keeps no protocol
+ * state.
  */
 @NullMarked
 package io.jumpmq.amqp;

@@ -1,4 +1,4 @@
-/** Where everything is put together. Knows everything, decides nothing. */
+/** The entry points, {@code Main} and the embedding API, and the wiring that starts and stops a node in order. */
 @NullMarked
 package io.jumpmq.app;
 

@@ -1,4 +1,4 @@
-/** The command line: what users type, and how answers look to people and to scripts. */
+/** The commands of {@code jumpmq}, and their output as text and JSON. */
 @NullMarked
 package io.jumpmq.cli;
 

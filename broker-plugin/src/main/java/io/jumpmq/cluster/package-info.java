@@ -1,4 +1,4 @@
-/** Nodes that agree on one catalog: its log is the engine's, run on the catalog's loop. */
+/** Cluster membership, and the replication of the catalog by MicroRaft, which runs on the catalog's loop. */
 @NullMarked
 package io.jumpmq.cluster;
 

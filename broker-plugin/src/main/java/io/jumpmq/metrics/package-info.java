@@ -1,4 +1,4 @@
-/** Counters of what happens. Each is written by one thread and may be read by any, which sees it as it was a moment ago. */
+/** Counters and statistics. Each counter has one writer; any thread may read a recent value. */
 @NullMarked
 package io.jumpmq.metrics;
 

@@ -1,22 +1,22 @@
 /**
- * What a plugin is written against: an {@link io.jumpmq.plugin.ExchangeType} makes a {@link io.jumpmq.plugin.Router} for
- * each exchange, and the router decides where messages go. The types that JumpMQ brings itself are written so, too.
+ * The plugin API. An {@link io.jumpmq.plugin.ExchangeType} creates a {@link io.jumpmq.plugin.Router} for each exchange,
+ * and the router chooses each message's destinations. The built-in exchange types use the same API.
  *
- * <p>Nothing here depends on anything but Java. Everything stays as it is within a version of the API, {@link
- * io.jumpmq.plugin.PluginApi#VERSION}: a plugin goes on working with every JumpMQ that has the version it was built for.
+ * <p>This package depends only on the JDK. A plugin works with every release that has the {@link
+ * io.jumpmq.plugin.PluginApi#VERSION} that it was built for.
  *
- * <p><b>Threads.</b> One thread, the catalog's, creates, validates, binds, unbinds, snapshots and restores, one call at a
- * time. Any number of threads route, also while a binding is made: state that routing reads has to be immutable behind a
- * volatile reference, or made for that, as {@link java.util.concurrent.ConcurrentHashMap} is. Nobody may wait for anything.
+ * <p><b>Threads.</b> The catalog's thread creates, validates, binds, unbinds, snapshots and restores, one call at a
+ * time. Any number of threads route, also during those calls. State that routing reads must therefore be immutable
+ * behind a volatile reference, or concurrent, like {@link java.util.concurrent.ConcurrentHashMap}. No method may block.
  *
- * <p><b>Determinism.</b> A restart makes an exchange's bindings again, and so does every copy of the catalog: the same calls
- * in the same order have to lead to the same state, wherever and whenever they are made. So what is bound may depend on no
- * clock, no random number, no file, and not on the order of a hash map. Where a message goes may.
+ * <p><b>Determinism.</b> Every restart and every node replays an exchange's bindings, so the same calls in the same
+ * order must produce the same state. That state must not depend on a clock, a random number, a file or the order of a
+ * hash map. The routing of a message may.
  *
- * <p><b>Failures.</b> {@link io.jumpmq.plugin.Router#validate} and {@link io.jumpmq.plugin.ExchangeType#create} refuse what
- * makes no sense with a {@link io.jumpmq.plugin.RefusedException}; anything else that they throw hurts only the command. What
- * routing throws hurts only the message. What has been validated has to be bound: a router that throws then is a defect, and
- * the broker stops in order, for the catalog would be half changed.
+ * <p><b>Failures.</b> {@link io.jumpmq.plugin.Router#validate} and {@link io.jumpmq.plugin.ExchangeType#create} refuse
+ * invalid input with a {@link io.jumpmq.plugin.RefusedException}; any other exception from them fails only that
+ * command. An exception during routing fails only that message. Binding must succeed after validation: an exception
+ * there would leave the catalog half changed, so the broker shuts down.
  *
  * <p><b>Values</b> of arguments and headers: {@link java.lang.String}; {@code byte[]} for octets and for text that is not
  * UTF-8; {@link java.lang.Byte}, {@link java.lang.Short}, {@link java.lang.Integer} and {@link java.lang.Long} as the client

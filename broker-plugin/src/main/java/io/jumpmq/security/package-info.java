@@ -1,4 +1,4 @@
-/** Who somebody is and what they may do: users, passwords, permissions, SASL mechanisms. Values only. */
+/** Authentication and authorization: users, password hashes, permissions and SASL mechanisms. */
 @NullMarked
 package io.jumpmq.security;
 

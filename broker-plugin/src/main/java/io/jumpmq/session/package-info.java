@@ -1,6 +1,5 @@
 /**
- * What the connections of all protocols have in common: what they are born with, what they ask of their socket, and what
- * operators see of them.
+ * What the connections of both protocols share: their settings, the interface to their socket, and their statistics.
  */
 @NullMarked
 package io.jumpmq.session;

@@ -1,4 +1,4 @@
-/** Sockets: Netty on the outside, connections of any protocol on the inside. Too dull to be wrong. */
+/** Netty's sockets, event loops and TLS. This package passes bytes to and from the sessions, and knows no AMQP. */
 @NullMarked
 package io.jumpmq.transport;
 

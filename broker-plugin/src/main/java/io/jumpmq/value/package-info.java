@@ -1,6 +1,6 @@
 /**
- * What the broker and every protocol speak in: tables of typed values, which are kept as the octets they came in, strings,
- * what messages say of themselves, and the codes with which something is refused. Decides nothing.
+ * Values that the broker and both protocols share: field tables, which stay encoded as they arrived, strings, message
+ * properties and reply codes.
  */
 @NullMarked
 package io.jumpmq.value;

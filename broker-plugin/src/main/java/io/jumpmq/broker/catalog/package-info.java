@@ -1,6 +1,6 @@
 /**
- * What there is in a broker but messages: virtual hosts, exchanges, queues, bindings. A deterministic state machine: a
- * command is decided into changes, which are applied. Its loop alone changes it; any thread reads.
+ * All metadata: virtual hosts, users, policies, exchanges, queues and bindings. A deterministic state machine turns
+ * each command into changes, and applies them. Only the catalog's loop writes; any thread may read.
  */
 @NullMarked
 package io.jumpmq.broker.catalog;

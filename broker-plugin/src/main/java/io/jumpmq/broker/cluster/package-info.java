@@ -1,4 +1,7 @@
-/** What everybody may know of the nodes that this one belongs together with. Values, and the port that the cluster's links stand behind. */
+/**
+ * The broker's view of its cluster: immutable descriptions of the nodes, and interfaces that {@code io.jumpmq.cluster}
+ * implements.
+ */
 @NullMarked
 package io.jumpmq.broker.cluster;
 

@@ -1,6 +1,6 @@
 /**
- * Event loops as the broker sees them: each connection and each queue belongs to one, and what one has to tell another
- * goes through {@link io.jumpmq.broker.loop.Loop}, in batches.
+ * The broker's interface to event loops. Each connection and each queue belongs to one loop; loops send each other
+ * tasks in batches, through {@link io.jumpmq.broker.loop.Loop}.
  */
 @NullMarked
 package io.jumpmq.broker.loop;

@@ -1,4 +1,4 @@
-/** Identities that mean the same on every node: nodes, their lives, their connections. Values only. */
+/** Cluster-wide identifiers of nodes, their incarnations and their connections. All are immutable. */
 @NullMarked
 package io.jumpmq.broker.node;
 

@@ -1,6 +1,6 @@
 /**
- * One queue: its messages, its consumers and the rules between them. Plain, deterministic objects that are handed the
- * time; each queue's state belongs to the one loop that is its home.
+ * The queue core: a queue's messages, consumers, limits and dead-lettering. It is deterministic, and receives the time
+ * as an argument. Each queue's state belongs to one event loop.
  */
 @NullMarked
 package io.jumpmq.broker.queue;

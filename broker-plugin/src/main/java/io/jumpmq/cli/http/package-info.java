@@ -1,4 +1,4 @@
-/** The management API from a client's side: where it is, who asks, and what it answers. */
+/** The command line's client for the management API: address, credentials, requests and errors. */
 @NullMarked
 package io.jumpmq.cli.http;
 

@@ -1,6 +1,6 @@
 /**
- * Connections between the nodes of a cluster: who is there is proven first, then lanes carry messages between a loop here and a loop
- * there. What the messages mean is the business of those who open lanes.
+ * Authenticated connections between nodes. Each carries lanes: ordered streams between a local and a remote event loop.
+ * The packages that open lanes define their messages.
  */
 @NullMarked
 package io.jumpmq.cluster.link;

@@ -1,6 +1,6 @@
 /**
- * Queues of other nodes: their ports here, and what serves this node's queues to others. Everything belongs to the loop that it is
- * called on, but for what says otherwise.
+ * Access to queues across nodes: proxies for remote queues, and the host that serves local queues to other nodes. State
+ * belongs to the calling loop, unless a class says otherwise.
  */
 @NullMarked
 package io.jumpmq.cluster.queue;
