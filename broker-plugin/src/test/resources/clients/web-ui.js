@@ -1013,7 +1013,7 @@ const scenarios = {
     await window.visit('exchanges', '/', 'ring');
     await note(`The argument ${HOSTILE} has no effect`);
     await window.visit('policies');
-    await note('classic queues are not replicated');
+    await note('only quorum queues are replicated');
     await window.close();
   },
 

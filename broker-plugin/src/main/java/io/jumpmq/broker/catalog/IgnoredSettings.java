@@ -199,7 +199,7 @@ public final class IgnoredSettings {
         } else if (known.contains(key) || known.contains(PREFIX + key)) {
             return "use the name " + (known.contains(key) ? key : PREFIX + key);
         } else if (key.startsWith("ha-")) {
-            return "classic queues are not replicated; use a quorum queue";
+            return "mirroring is not supported; only quorum queues are replicated";
         } else if (key.equals("queue-mode") || key.equals("queue-version") || key.startsWith("max-in-memory-")) {
             return "all queues use one store, and page to disk as needed";
         }
