@@ -89,13 +89,17 @@ spec() {
 
 # Writes the files of a pod's secrets and config maps, as the kubelet does at a start and after a change.
 sync_volumes() {
-    local volume mode group file content
+    local volume mode group file content directory
     while read -r volume mode group file content; do
         base64 --decode <<<"$content" >"$work/file"
-        install -D -m "$(printf %o "$mode")" -g "$group" "$work/file" "${directories[$1]}/volumes/$volume/$file"
+        directory=${directories[$1]}/volumes/$volume
+        install -D -m "$(printf %o "$mode")" -g "$group" "$work/file" "$directory/..data/$file"
+        ln -sf "..data/$file" "$directory"
+        chmod 2777 "$directory"
     done < <(objects --argjson spec "$(spec "$1" .)" '$spec.volumes[]
         | "\(.name) \((.secret // .configMap).defaultMode) \($spec.securityContext.fsGroup) " + (
-        (.secret // empty | named("Secret"; .secretName).data), (.configMap // empty | named("ConfigMap"; .name).data | map_values(@base64))
+        (.secret // empty | named("Secret"; .secretName).data), (.configMap // empty | named("ConfigMap"; .name)
+            | (.data // {} | map_values(@base64)) + .binaryData)
         | to_entries[] | "\(.key) \(.value)")')
 }
 
@@ -117,7 +121,11 @@ mount_pod() {
         [ -z "$claim" ] || source=$work/$(objects --arg name "$claim" 'named("PersistentVolumeClaim"; $name).metadata.uid')
         [ -d "$source" ] || install -d -m 2775 -g "$(spec "$1" .securityContext.fsGroup)" "$source"
         mkdir -p "$pod/root$path" # If it is inside another volume.
-        mount --bind "$source" "$pod/root$path"
+        if [ -d "$source/..data" ]; then
+            mount --bind --read-only "$source" "$pod/root$path"
+        else
+            mount --bind "$source" "$pod/root$path"
+        fi
     done <<<"$mounts"
 }
 
@@ -147,7 +155,7 @@ publish_hosts() {
 
 # The container's variables as a jq object.
 variables='($container.env | map({key: .name, value: (.value // {"metadata.name": $pod.metadata.name,
-    "status.podIP": $ip}[.valueFrom.fieldRef.fieldPath])}) | from_entries)'
+    "status.podIP": $ip, "metadata.labels[\u0027topology.kubernetes.io/zone\u0027]": ""}[.valueFrom.fieldRef.fieldPath])}) | from_entries)'
 
 # enter POD COMMAND...: replaces this shell by a command in the pod. The first variables are the image's.
 enter() {
@@ -192,9 +200,10 @@ await_ready() {
     done
 }
 
+# run_pre_stop POD [VARIABLE=VALUE...]
 run_pre_stop() (
     mapfile -t hook < <(spec "$1" '$container.lifecycle.preStop.exec.command[]')
-    enter "$1" "${hook[@]}"
+    enter "$1" "${@:2}" "${hook[@]}"
 )
 
 stop_pods() {

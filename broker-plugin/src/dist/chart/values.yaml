@@ -3,11 +3,19 @@ image:
   repository: jumpmq
   # Default: the chart's appVersion.
   tag: ""
+  # Default: Always for the tag "latest" and tags that end in -SNAPSHOT, otherwise IfNotPresent.
+  pullPolicy: ""
   # Names of secrets that may pull it.
   pullSecrets: []
 
-# The number of nodes, 1 to 7. Three tolerate one failure, five tolerate two.
+# The number of nodes, 1 to 7. Three tolerate one failure, five tolerate two. Lower it by one at a time.
 replicas: 3
+
+# Pods are spread evenly over zones. If that is impossible: ScheduleAnyway, or DoNotSchedule.
+zoneSpread: ScheduleAnyway
+
+# The pods' user and group ID. "auto" leaves both to the platform, as OpenShift requires.
+userId: 999
 
 # The heap may use half of the memory limit.
 resources:
@@ -35,6 +43,7 @@ tlsSecret: ""
 config: ""
 
 # Added to the pods of nodes and routers, in Kubernetes' own format.
+podAnnotations: {}
 env: []
 volumes: []
 volumeMounts: []

@@ -45,6 +45,7 @@ http: 15672
 {{/* The settings that nodes and routers share. */}}
 {{- define "jumpmq.config" -}}
 cluster.secret_file = /etc/jumpmq/secret/cluster-secret
+node_tags.az = $(POD_ZONE)
 {{- if .Values.tlsSecret }}
 listeners.tcp = none
 listeners.ssl.default = 5671

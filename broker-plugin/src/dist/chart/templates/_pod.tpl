@@ -3,15 +3,22 @@ The pod template of nodes and routers. Its argument has:
   root       the chart's context
   labels     the name of the template for the pod's labels
   container  the container's own fields
+"helm upgrade --reuse-values" omits values that the installed chart lacked, so those have defaults here too.
 */}}
 {{- define "jumpmq.pod" -}}
 {{- $values := .root.Values -}}
+{{- $tag := $values.image.tag | default .root.Chart.AppVersion -}}
+{{- $pullPolicy := ternary "Always" "IfNotPresent" (regexMatch "^latest$|-SNAPSHOT$" $tag) -}}
+{{- $user := $values.userId | default 999 -}}
 metadata:
   labels:
     {{- include .labels .root | nindent 4 }}
   annotations:
     # Settings are read at startup, so a change must replace the pods.
     checksum/config: {{ print (include "jumpmq.config" .root) $values.config | sha256sum | quote }}
+    {{- with $values.podAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 spec:
   automountServiceAccountToken: false
   # A service named jumpmq would otherwise inject JUMPMQ_ variables.
@@ -19,23 +26,30 @@ spec:
   terminationGracePeriodSeconds: {{ int $values.terminationGracePeriodSeconds }}
   securityContext:
     runAsNonRoot: true
-    runAsUser: 999
-    runAsGroup: 999
-    fsGroup: 999
+    {{- if ne (toString $user) "auto" }}
+    runAsUser: {{ int $user }}
+    runAsGroup: {{ int $user }}
+    fsGroup: {{ int $user }}
+    {{- end }}
     fsGroupChangePolicy: OnRootMismatch
     seccompProfile:
       type: RuntimeDefault
   affinity:
     podAntiAffinity:
       preferredDuringSchedulingIgnoredDuringExecution:
-        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
         - weight: 100
           podAffinityTerm:
-            topologyKey: {{ . }}
+            topologyKey: kubernetes.io/hostname
             labelSelector:
               matchLabels:
-                {{- include $.labels $.root | nindent 16 }}
-        {{- end }}
+                {{- include .labels .root | nindent 16 }}
+  topologySpreadConstraints:
+    - topologyKey: topology.kubernetes.io/zone
+      maxSkew: 1
+      whenUnsatisfiable: {{ $values.zoneSpread | default "ScheduleAnyway" }}
+      labelSelector:
+        matchLabels:
+          {{- include .labels .root | nindent 10 }}
   nodeSelector: {{ toJson $values.nodeSelector }}
   tolerations: {{ toJson $values.tolerations }}
   {{- with $values.image.pullSecrets }}
@@ -46,7 +60,8 @@ spec:
   {{- end }}
   containers:
     - name: jumpmq
-      image: {{ printf "%s:%s" $values.image.repository ($values.image.tag | default .root.Chart.AppVersion) | quote }}
+      image: {{ printf "%s:%s" $values.image.repository $tag | quote }}
+      imagePullPolicy: {{ $values.image.pullPolicy | default $pullPolicy }}
       {{- omit .container "volumeMounts" | toYaml | nindent 6 }}
       securityContext:
         allowPrivilegeEscalation: false
@@ -62,6 +77,11 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: status.podIP
+        # Empty unless Kubernetes copies this label from the machine to the pod.
+        - name: POD_ZONE
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.labels['topology.kubernetes.io/zone']
         - name: RABBITMQ_DEFAULT_USER_FILE
           value: /etc/jumpmq/secret/username
         - name: RABBITMQ_DEFAULT_PASS_FILE
@@ -76,6 +96,7 @@ spec:
         {{- end }}
         - name: metrics
           containerPort: 15692
+        # Also UDP: see gossip.yaml.
         - name: cluster
           containerPort: 25672
       # Recovery, and waiting for other pods, take as long as they take. A restart would only begin them again.

@@ -20,6 +20,16 @@ lifecycle:
           jumpmq ctl drain
 {{- end }}
 {{- $name := include "jumpmq.name" . -}}
+{{- /* Surplus pods stop together, and the budget covers only evictions. The status counts those still stopping. */ -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
+{{- $wanted := int $.Values.replicas -}}
+{{- $present := max .spec.replicas (dig "status" "replicas" 0 .) -}}
+{{- if and (lt $wanted (int .spec.replicas)) (gt (sub $present $wanted) 1) -}}
+{{- fail (print "cannot lower replicas from " $present " to " $wanted ": the cluster could lose its quorum. "
+    "Remove one node at a time: run 'jumpmq cluster leave' in the last pod, lower replicas by one, "
+    "and wait until that pod is gone") -}}
+{{- end -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -69,14 +79,4 @@ spec:
 ---
 {{ include "jumpmq.clientService" (dict "root" . "labels" "jumpmq.nodeLabels" "name" $name) }}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  labels:
-    {{- include "jumpmq.nodeLabels" . | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels:
-      {{- include "jumpmq.nodeLabels" . | nindent 6 }}
+{{ include "jumpmq.budget" (dict "root" . "labels" "jumpmq.nodeLabels" "name" $name) }}

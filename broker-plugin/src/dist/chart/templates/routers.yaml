@@ -10,6 +10,11 @@ args:
   - --set=cluster.host=$(POD_IP)
   - --join={{ join "," $contacts }}
 resources: {{ toJson .Values.routers.resources }}
+lifecycle:
+  preStop:
+    exec:
+      # SIGTERM closes the clients. The service must drop this pod first, or they would reconnect to it.
+      command: [sleep, "5"]
 {{- end }}
 {{- if .Values.routers.replicas }}
 {{- $name := printf "%s-routers" (include "jumpmq.name" .) -}}
@@ -29,4 +34,6 @@ spec:
     {{- include "jumpmq.pod" (dict "root" . "labels" "jumpmq.routerLabels" "container" $container) | nindent 4 }}
 ---
 {{ include "jumpmq.clientService" (dict "root" . "labels" "jumpmq.routerLabels" "name" $name) }}
+---
+{{ include "jumpmq.budget" (dict "root" . "labels" "jumpmq.routerLabels" "name" $name) }}
 {{- end }}
