@@ -50,6 +50,10 @@
       </includes>
     </fileSet>
     <fileSet>
+      <directory>${project.basedir}/src/dist/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+    </fileSet>
+    <fileSet>
       <directory>${project.basedir}/..</directory>
       <outputDirectory/>
       <includes>

@@ -37,6 +37,7 @@ final class DebianDocuments {
         copy(dist.resolve("manuals/completion"), share.resolve("bash-completion/completions"));
         copy(Path.of("src/main/grafana"), share.resolve("jumpmq/grafana"));
         copy(dist.resolve("notices"), documents);
+        copy(Path.of("src/dist/licenses"), documents.resolve("licenses"));
         write(documents.resolve("copyright"), Files.readAllBytes(SOURCES.resolve("copyright")));
         write(documents.resolve("examples/jumpmq.conf"), Files.readAllBytes(Path.of("../docs/jumpmq.conf")));
         write(documents.resolve("NEWS.gz"), gzip(Files.readAllBytes(Path.of("../CHANGELOG.md"))));
