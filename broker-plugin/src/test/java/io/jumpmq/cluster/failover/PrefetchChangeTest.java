@@ -2,6 +2,7 @@ package io.jumpmq.cluster.failover;
 
 import static io.jumpmq.cluster.ThreeBrokers.LEADER;
 import static io.jumpmq.cluster.ThreeBrokers.STABLE;
+import static io.jumpmq.cluster.ThreeBrokers.THIRD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
@@ -67,11 +68,14 @@ class PrefetchChangeTest extends FailoverScenario {
 
     @Test
     void aChangeSurvivesABrokenLane() {
-        RecordingClient consumer = holdingTwo("py-amqp", STABLE, Map.of());
-        cluster.cut(STABLE, LEADER);
+        RecordingClient consumer = holdingTwo("py-amqp", THIRD, Map.of());
+        cluster.cut(THIRD, LEADER);
         setPrefetch(consumer, 5);
         cluster.run(100);
-        cluster.breakLanes(STABLE, LEADER);
+        cluster.breakLanes(THIRD, LEADER);
         expectDeliveries(consumer, 5);
+        assertThat(cluster.isLedBy(Q, LEADER))
+                .as("the same leader has resumed the consumer")
+                .isTrue();
     }
 }
