@@ -43,6 +43,10 @@ class RabbitMqRingTest {
             request.getResponseBody().write("{\"product_name\": \"RabbitMQ\"}".getBytes(UTF_8));
             request.close();
         });
+        rabbit.createContext("/api/whoami", request -> {
+            request.sendResponseHeaders(200, -1);
+            request.close();
+        });
         rabbit.start();
         try {
             String uri = "http://127.0.0.1:" + rabbit.getAddress().getPort();
