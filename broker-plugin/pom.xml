@@ -787,5 +787,36 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <!-- Mutation tests, outside the gate: see docs/testing-replication.md. -->
+      <id>pit</id>
+      <properties>
+        <pit.classes>io.jumpmq.cluster.replication.*,io.jumpmq.cluster.failover.*,io.jumpmq.broker.elastic.*,io.jumpmq.broker.queue.Bucket*,io.jumpmq.broker.queue.Elastic*,io.jumpmq.broker.catalog.ReplicaDraft,io.jumpmq.broker.runtime.Claim*,io.jumpmq.broker.runtime.*Resumption*</pit.classes>
+        <pit.tests>io.jumpmq.cluster.replication.*Test,io.jumpmq.cluster.failover.*Test,io.jumpmq.broker.elastic.*Test,io.jumpmq.broker.queue.*Test,io.jumpmq.broker.catalog.*Test</pit.tests>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <configuration>
+              <targetClasses>${pit.classes}</targetClasses>
+              <targetTests>${pit.tests}</targetTests>
+              <parseSurefireConfig>false</parseSurefireConfig>
+              <excludedGroups>slow,sweep,long</excludedGroups>
+              <threads>2</threads>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>test-compile</phase>
+                <goals>
+                  <goal>mutationCoverage</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

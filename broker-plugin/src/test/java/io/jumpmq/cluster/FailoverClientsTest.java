@@ -29,25 +29,6 @@ class FailoverClientsTest extends ReplicationScenario {
     }
 
     @Test
-    void publishesThatAreResentOverSeveralLanesAndToANewLeaderAreStoredOnce() throws IOException {
-        start(3);
-        cluster.followers(queue).forEach(faults::stallDisk);
-        QueueClient publisher = cluster.connect(otherFollower, queue);
-        List<String> names = new ArrayList<>();
-        for (int lanes = 0; lanes < 2; lanes++) {
-            names.addAll(publisher.publish(2));
-            cluster.run(100);
-            faults.breakLanes(otherFollower, leader);
-            expectNoAnswer(publisher, 400);
-        }
-        faults.crash(leader);
-        List.of(follower, otherFollower).forEach(faults::healDisk);
-        awaitConfirms(publisher);
-
-        assertThat(cluster.flushed(queue, cluster.leader(queue))).containsExactlyElementsOf(names);
-    }
-
-    @Test
     void aResendAfterAPauseDoesNotMakeTheNewLeaderReadTheBacklog() throws IOException {
         start(3);
         QueueClient rare = cluster.connect(otherFollower, queue);

@@ -29,6 +29,11 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
     /** The other nodes that a new leader waits for. */
     public final Set<NodeId> connected = new HashSet<>();
 
+    /** Whether those nodes know the request for a resumption, and the nodes that have got one. */
+    public boolean takesRequests;
+
+    public final List<NodeId> requested = new ArrayList<>();
+
     /** The calls that have changed the log, by their names. */
     public final List<String> writes = new ArrayList<>();
 
@@ -70,6 +75,11 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
     @Override
     public Set<NodeId> visitors() {
         return connected;
+    }
+
+    @Override
+    public boolean requestResumption(NodeId node, QueueRecord which) {
+        return takesRequests && requested.add(node);
     }
 
     public QueueLeader leader() {

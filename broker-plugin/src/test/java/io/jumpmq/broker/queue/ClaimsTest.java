@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.LeaderUnderTest.Client;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Consumers resume with a new leader, and keep what they hold. */
@@ -66,6 +67,52 @@ class ClaimsTest {
         assertThat(late.attempts().get(0)).isEqualTo(Resumed.REFUSED);
         assertThat(late.held).as("what was still ready").containsOnlyKeys("m2");
         assertThat(test.drain()).isEmpty();
+    }
+
+    @Test
+    void aNewLeaderAsksANodeEverySecondUntilItResumes() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        test.leaders.takesRequests = true;
+        Client late = test.connect(2);
+        late.subscribe(1, false);
+        test.here.publish(1);
+        test.here.subscribe(1, false);
+        test.failOver();
+
+        test.here.resume();
+        IntStream.range(0, 200).forEach(unused -> test.node.advance(500));
+        assertThat(test.leaders.requested).hasSize(100).containsOnly(late.origin.node());
+        late.resume();
+
+        assertThat(late.held).containsOnlyKeys("m1");
+        assertThat(test.here.heard).isEmpty();
+    }
+
+    @Test
+    void aResumptionWhoseLaneHasClosedDoesNotCount() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        Client remote = test.connect(2);
+        test.failOver();
+        remote.resume();
+        test.run(() -> test.leader().laneLost(test.loop(), remote.origin.id()));
+        test.here.resume();
+        assertThat(test.here.answers).isEmpty();
+
+        remote.resume();
+        assertThat(test.here.answers).hasSize(1);
+    }
+
+    @Test
+    void aNodeThatRestartsWithFewerLoopsCompletesTheWait() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        Client restarted = test.connect(2);
+        test.failOver();
+        test.here.resume();
+        test.new Client(new Origin(9, restarted.origin.node(), 0, 3)).resume();
+        assertThat(test.here.answers).isEmpty();
+
+        restarted.resume();
+        assertThat(test.here.answers).hasSize(1);
     }
 
     @Test

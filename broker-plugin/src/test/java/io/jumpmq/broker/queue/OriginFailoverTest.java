@@ -1,0 +1,174 @@
+package io.jumpmq.broker.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.runtime.TransferLimits;
+import io.jumpmq.cluster.failover.FailoverQueue;
+import io.jumpmq.cluster.failover.Origins;
+import io.jumpmq.cluster.failover.Route;
+import io.jumpmq.metrics.DropCounters;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** What an origin confirms, resends and claims, against successive leaders on its own node. */
+class OriginFailoverTest {
+    private final LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+    private final QueueRecord queue = test.node.vhost().requireQueue("q");
+    private final FailoverQueue port = new FailoverQueue(
+            queue,
+            route(),
+            new Origins(
+                    test.node.broker().incarnation(),
+                    test.node.loops(),
+                    test.node.broker().memory(),
+                    new DropCounters(),
+                    new TransferLimits(1, 1, 1, 1, 10_000)));
+    private final List<String> answers = new ArrayList<>();
+
+    OriginFailoverTest() throws IOException {}
+
+    @Test
+    void publishesAreStoredOnceAndConfirmedOnlyByALeader() {
+        test.withholdSafety(true);
+        List.of("1", "2", "3").forEach(this::publish);
+        for (int leaders = 0; leaders < 2; leaders++) {
+            test.failOver();
+            test.withholdSafety(true);
+            followCatalog();
+        }
+        assertThat(answers).isEmpty();
+
+        test.withholdSafety(false);
+        assertThat(answers).containsExactly("1 ACCEPTED", "2 ACCEPTED", "3 ACCEPTED");
+        assertThat(test.drain()).containsExactly("1*", "2*", "3*");
+    }
+
+    @Test
+    void aPublishThatNoLeaderHasTakenIsNotMarkedAsRedelivered() {
+        publish("1");
+        test.handOver();
+        publish("2");
+        followCatalog();
+
+        assertThat(answers).containsExactly("1 ACCEPTED", "2 ACCEPTED");
+        assertThat(test.drain()).containsExactly("1", "2");
+    }
+
+    @Test
+    void withoutALeaderAllWorkFailsAfterTheTimeout() {
+        holdTwo();
+        test.withholdSafety(true);
+        commit("1");
+        publish("sent");
+        test.run(test.leader()::abandon);
+        publish("kept");
+        test.node.advance(FailoverQueue.TIMEOUT_MILLIS - 1);
+        assertThat(answers).isEmpty();
+
+        test.node.advance(1);
+        assertThat(answers).containsExactly("sent UNKNOWN", "kept UNREACHABLE", "1 false");
+        assertThat(test.here.heard).endsWith("QUEUE_UNREACHABLE");
+    }
+
+    @Test
+    void publishersWaitWhileTheWindowIsFull() {
+        test.withholdSafety(true);
+        publish("x".repeat(6_000));
+        assertThat(port.congestion()).isNull();
+        publish("x".repeat(6_000));
+        assertThat(port.congestion()).isNotNull();
+
+        test.withholdSafety(false);
+        assertThat(port.congestion()).isNull();
+    }
+
+    @Test
+    void aConsumerKeepsItsDeliveriesAndItsPrefetchLimit() {
+        holdTwo();
+        publish("3");
+        test.failOver();
+        followCatalog();
+        assertThat(test.drain()).containsExactly("3*");
+
+        test.run(() -> port.settle(test.loop(), Settlement.REQUEUE, List.of(test.here.held.get("2"))));
+        assertThat(test.here.heard).containsExactly("1", "2", "2*");
+    }
+
+    @Test
+    void aCommitWaitsForTheNextLeaderWhetherOrNotTheLastOneAppliedIt() {
+        holdTwo();
+        test.withholdSafety(true);
+        commit("1");
+        test.failOver();
+        test.withholdSafety(true);
+        commit("2");
+        followCatalog();
+        assertThat(answers).isEmpty();
+
+        test.withholdSafety(false);
+        assertThat(answers).containsExactly("1 true", "2 true");
+        assertThat(test.leader().figures().unacknowledged()).isZero();
+        assertThat(test.drain()).isEmpty();
+    }
+
+    @Test
+    void aCheckpointDoesNotCoverALaterAcknowledgement() {
+        holdTwo();
+        test.withholdSafety(true);
+        commit("1");
+        test.node.stallDisk(1_000);
+        commit("2");
+        test.withholdSafety(false);
+
+        assertThat(answers).containsExactly("1 true");
+    }
+
+    @Test
+    void aCommitFailsIfItsClaimCameTooLate() {
+        holdTwo();
+        test.failOver();
+
+        test.new Client(test.here.origin).resume(); // The leader stops waiting for this node.
+        test.drain();
+        followCatalog();
+        commit("1");
+
+        assertThat(answers).containsExactly("1 false");
+    }
+
+    private Route route() {
+        return new Route(queue.site(), queue.replicas(), true, test::leader);
+    }
+
+    private void followCatalog() {
+        test.run(() -> port.follow(route()));
+        test.node.advance(10);
+    }
+
+    private void publish(String body) {
+        Publication.Settlement answer = (sent, outcome) -> answers.add(body + " " + outcome);
+        test.run(() -> port.publish(
+                test.loop(), new Publication(Letter.of(body).persistent().message(), 1, 1, test.loop(), answer)));
+    }
+
+    private void holdTwo() {
+        publish("1");
+        publish("2");
+        test.run(() -> port.subscribe(test.loop(), new Subscription("c", false, false, 2, false, 0), test.here));
+        answers.clear();
+    }
+
+    /** Acknowledges a delivery as a transaction does, which learns whether that has become safe. */
+    private void commit(String body) {
+        Delivery delivery = test.here.held.get(body);
+        test.run(() -> {
+            assertThat(port.watchSettlement(test.loop(), delivery, isSafe -> answers.add(body + " " + isSafe)))
+                    .isTrue();
+            port.settle(test.loop(), Settlement.ACK, delivery);
+        });
+    }
+}
