@@ -47,9 +47,14 @@ final class Environment {
             "RABBITMQ_NODE_NAME", Options.NODE_NAME,
             "RABBITMQ_LOG_BASE", Options.LOG_DIRECTORY);
 
-    /** In the order in which RabbitMQ passes them to the Erlang VM. */
-    private static final List<String> ERLANG_ARGUMENTS =
-            List.of("RABBITMQ_SERVER_ERL_ARGS", "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "RABBITMQ_SERVER_START_ARGS");
+    /** In the order in which they appear on the Erlang VM's command line. */
+    private static final List<String> ERLANG_ARGUMENTS = List.of(
+            "ERL_AFLAGS",
+            "RABBITMQ_SERVER_ERL_ARGS",
+            "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS",
+            "RABBITMQ_SERVER_START_ARGS",
+            "ERL_FLAGS",
+            "ERL_ZFLAGS");
 
     /** Where RabbitMQ keeps its data, the most exact last. */
     private static final String[] DATA = {"RABBITMQ_DATA_DIR", "RABBITMQ_MNESIA_BASE", "RABBITMQ_MNESIA_DIR"};

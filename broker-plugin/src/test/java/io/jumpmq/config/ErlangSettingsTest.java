@@ -67,7 +67,15 @@ class ErlangSettingsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"RABBITMQ_SERVER_ERL_ARGS", VARIABLE, "RABBITMQ_SERVER_START_ARGS"})
+    @ValueSource(
+            strings = {
+                "RABBITMQ_SERVER_ERL_ARGS",
+                VARIABLE,
+                "RABBITMQ_SERVER_START_ARGS",
+                "ERL_AFLAGS",
+                "ERL_FLAGS",
+                "ERL_ZFLAGS"
+            })
     void eachVariableIsRead(String variable) {
         Settings settings = new Settings.Builder(Map.of(variable, "-rabbit heartbeat 7"))
                 .environment()
