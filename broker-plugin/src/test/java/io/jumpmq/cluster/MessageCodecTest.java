@@ -3,6 +3,7 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.testing.WireSamples;
 import io.microraft.MembershipChangeMode;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.impl.groupop.DefaultUpdateRaftGroupMembersOpOrBuilder;
@@ -25,7 +26,9 @@ import io.microraft.model.message.RaftMessage;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.io.IOException;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -36,7 +39,7 @@ class MessageCodecTest {
     private static final RaftEndpoint TWO = new Voter(NodeId.of(2, -2));
     private static final RaftGroupMembersView MEMBERS = new DefaultRaftGroupMembersViewOrBuilder()
             .setLogIndex(3)
-            .setMembers(Set.of(ONE, TWO))
+            .setMembers(new LinkedHashSet<>(List.of(ONE, TWO)))
             .setVotingMembers(Set.of(ONE))
             .build();
 
@@ -54,7 +57,7 @@ class MessageCodecTest {
                 new DefaultUpdateRaftGroupMembersOpOrBuilder()
                         .setMode(MembershipChangeMode.ADD_LEARNER)
                         .setEndpoint(TWO)
-                        .setMembers(Set.of(ONE, TWO))
+                        .setMembers(new LinkedHashSet<>(List.of(ONE, TWO)))
                         .setVotingMembers(Set.of(ONE))
                         .build());
         return List.of(
@@ -145,6 +148,16 @@ class MessageCodecTest {
         ByteBuf out = Unpooled.buffer();
         MessageCodec.encode(out, message);
         return ByteBufUtil.getBytes(out);
+    }
+
+    @Test
+    void everyMessageKeepsItsBytesAndDecodingErrors() throws IOException {
+        WireSamples samples = new WireSamples();
+        for (RaftMessage message : messages()) {
+            String name = message.getClass().getSimpleName().replaceAll("Default|OrBuilder", "");
+            samples.add(name, message, MessageCodec::encode, in -> MessageCodec.decode(in, ONE));
+        }
+        samples.assertAsReleased("raft.txt");
     }
 
     @Test

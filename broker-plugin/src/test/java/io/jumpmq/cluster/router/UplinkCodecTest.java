@@ -2,14 +2,27 @@ package io.jumpmq.cluster.router;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.Load;
 import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.StaleEpochException;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.gossip.Address;
+import io.jumpmq.gossip.Member;
+import io.jumpmq.testing.WireSamples;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.LimitException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -21,6 +34,31 @@ class UplinkCodecTest {
                 new Outcome.Refused(0, new StaleEpochException("another epoch")),
                 new Outcome.NoQuorum("no leader"),
                 new Outcome.Unknown("timed out"));
+    }
+
+    @Test
+    void everyMessageKeepsItsBytesAndDecodingErrors() throws IOException {
+        NodeId id = NodeId.of(1, 2);
+        Outcome committed = new Outcome.Committed(List.of(new Change.UserDeleted("u")));
+        List<Command> commands = List.of(new Command.DeleteUser("u"));
+        Member member = new Member(1, 2, 3, Member.State.ALIVE, new Address("h", 4), "r", "m");
+        Load load = new Load(Set.of(), Map.of("v", 1), Map.of("u", 2), Map.of("u", 3));
+        MemberState node = new MemberState(
+                new io.jumpmq.broker.cluster.Member(id, "n", "h", 3, "v"),
+                MemberState.Role.LEADER,
+                true,
+                null,
+                4,
+                List.of("disk"));
+
+        WireSamples samples = new WireSamples();
+        Stream.concat(Stream.of(committed), failures())
+                .forEach(one -> samples.add("outcome", one, UplinkCodec::writeOutcome, UplinkCodec::readOutcome));
+        samples.add("commands", commands, UplinkCodec::writeCommands, UplinkCodec::readCommands);
+        samples.add("member", member, UplinkCodec::writeMember, UplinkCodec::readMember);
+        samples.add("loads", Map.of(id, load), UplinkCodec::writeLoads, UplinkCodec::readLoads);
+        samples.add("node", node, UplinkCodec::writeNode, UplinkCodec::readNode);
+        samples.assertAsReleased("uplink.txt");
     }
 
     @ParameterizedTest
