@@ -61,6 +61,11 @@ final class AccessRestrictions {
                 problems.warning(tls.require().key() + " has no effect without "
                         + tls.verify().key() + " = verify_peer: clients without a certificate are accepted");
             }
+            Option<Boolean> partialChain = tls.tuning().partialChain();
+            if (tls.verifies(settings) && !settings.isSet(partialChain)) {
+                problems.note("A client's self-signed certificate is refused even if cacertfile lists it. Set "
+                        + partialChain.key() + " = true to admit it");
+            }
         }
     }
 

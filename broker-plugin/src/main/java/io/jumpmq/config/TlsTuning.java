@@ -38,7 +38,7 @@ public record TlsTuning(
                         prefix + ".partial_chain",
                         Kind.truth(),
                         partialChain,
-                        "Whether a certificate in cacertfile is trusted although its root CA is not in that file."));
+                        "Whether cacertfile may list a CA without its root, or a peer's self-signed certificate."));
     }
 
     List<Option<?>> all() {

@@ -29,16 +29,19 @@ final class Authorities {
     private final List<X509Certificate> listed;
     private final List<X509Certificate> roots;
     private final int depth;
+    private final boolean partialChain;
 
     /**
      * Finds the roots.
      *
      * @param depth the most intermediate certificates in a path
-     * @param partialChain whether a listed certificate whose issuer is not listed counts as a root
+     * @param partialChain whether a listed certificate whose issuer is not listed counts as a root, and a peer may
+     *     present a self-signed certificate
      */
     Authorities(List<X509Certificate> listed, int depth, boolean partialChain) {
         this.listed = listed;
         this.depth = depth;
+        this.partialChain = partialChain;
         this.roots = listed.stream()
                 .filter(one -> isSelfIssued(one)
                         || (partialChain && listed.stream().noneMatch(other -> hasIssued(other, one))))
@@ -52,6 +55,9 @@ final class Authorities {
      * @throws CertificateException with the reason if there is no such path
      */
     Instant verify(List<X509Certificate> chain, Instant now) throws CertificateException {
+        if (isRefusedAsSelfSigned(chain.get(0))) {
+            throw new CertificateException(selfSigned(chain.get(0)));
+        }
         List<X509Certificate> known =
                 Stream.concat(listed.stream(), chain.stream()).toList();
         try {
@@ -86,11 +92,21 @@ final class Authorities {
 
     /** Why peers of some listed certificates are refused, each reason with its remedy. */
     List<String> defects(Instant now) {
-        return listed.stream()
+        Stream<String> ofPaths = listed.stream()
                 .map(certificate -> pathFrom(certificate, listed, now))
-                .flatMap(path -> defect(path, path.size() - 1, now).stream())
-                .distinct()
-                .toList();
+                .flatMap(path -> defect(path, path.size() - 1, now).stream());
+        Stream<String> ofLeaves = listed.stream()
+                .filter(certificate -> certificate.getBasicConstraints() < 0 && isRefusedAsSelfSigned(certificate))
+                .map(Authorities::selfSigned);
+        return Stream.concat(ofPaths, ofLeaves).distinct().toList();
+    }
+
+    private boolean isRefusedAsSelfSigned(X509Certificate peer) {
+        return !partialChain && hasIssued(peer, peer);
+    }
+
+    private static String selfSigned(X509Certificate peer) {
+        return "the certificate " + name(peer) + " is self-signed: have a CA issue it, or set partial_chain = true";
     }
 
     private Optional<String> defect(List<X509Certificate> path, int intermediates, Instant now) {

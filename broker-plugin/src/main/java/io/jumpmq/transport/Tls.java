@@ -118,7 +118,7 @@ public final class Tls {
             PrivateKeyEntry identity = new PrivateKeyEntry(key, shown.toArray(X509Certificate[]::new));
             if (authorities != null && settings.clients() != ClientCertificate.NOT_REQUESTED) {
                 for (String defect : peers.authorities().defects(clock.instant())) {
-                    LOG.warn("{}: peers of a listed CA are refused, because {}", authorities.file, defect);
+                    LOG.warn("{}: some peers are refused, because {}", authorities.file, defect);
                 }
             }
             return new Loaded(files, own, identity, authorities, new TlsSessions(keyManagers(identity), peers));

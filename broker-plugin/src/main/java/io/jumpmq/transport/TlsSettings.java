@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param password decrypts the key, if that is encrypted
  * @param authorities the CAs that peers are verified against, in PEM format; null: those that Java trusts
  * @param depth the most intermediate certificates in a peer's chain
- * @param partialChain whether one of the authorities is trusted although its root CA is not among them
+ * @param partialChain whether one of the authorities is trusted although its root CA is not among them, or as a
+ *     peer's own self-signed certificate
  */
 public record TlsSettings(
         Path certificates,

@@ -85,6 +85,7 @@ class ClientsIT {
                 ssl_options.keyfile = %s
                 ssl_options.cacertfile = %s
                 ssl_options.verify = verify_peer
+                ssl_options.partial_chain = true
                 ssl_options.fail_if_no_peer_cert = false
                 auth_mechanisms.1 = PLAIN
                 auth_mechanisms.2 = AMQPLAIN

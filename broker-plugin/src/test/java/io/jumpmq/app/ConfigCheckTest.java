@@ -97,6 +97,7 @@ class ConfigCheckTest {
         TestCertificate.bundle(
                 folder.resolve("cas.pem"),
                 TestCertificate.authority(folder, "rootless", root, 9),
+                TestCertificate.of(folder, "pinned", 90),
                 TestCertificate.authority(folder, "expired", null, -1));
         String settings = """
             management.ssl.certfile = HERE/root.crt
@@ -112,10 +113,12 @@ class ConfigCheckTest {
                 .contains(
                         "Set management.ssl.fail_if_no_peer_cert = false",
                         "root CA of 'CN=rootless': add it, or set partial_chain = true",
+                        "'CN=pinned' is self-signed: have a CA issue it, or set partial_chain = true",
+                        "Set management.ssl.partial_chain = true",
                         "'CN=expired' is valid only from",
                         "Set auth_oauth2.require_exp = true",
                         "auth_oauth2.additional_scopes_key lists it")
-                .endsWith("0 errors, 4 warnings\n");
+                .endsWith("0 errors, 5 warnings\n");
         String explicit = """
             management.ssl.cacertfile = HERE/rootless.crt
             management.ssl.partial_chain = true

@@ -54,12 +54,13 @@ class PeerCertificatesTest {
         for (TestCertificate issuer : listed) {
             CLIENTS.put(issuer.subject().getName().substring("CN=".length()), root.trust(leaf("client", issuer)));
         }
-        for (int days : List.of(-5, 5)) {
+        for (int days : List.of(-5, 0, 5)) {
             TestCertificate pinned =
                     TestCertificate.of(directory, "pinned" + days, Instant.now().plus(Duration.ofDays(days)), 1);
             listed.add(pinned);
             CLIENTS.put("pinned" + days, root.trust(pinned));
         }
+        CLIENTS.put("root itself", root.trust(root));
         CLIENTS.put("none", root.trust());
         server = leaf("server", first);
         authorities = TestCertificate.bundle(directory.resolve("cas.pem"), listed.toArray(TestCertificate[]::new));
@@ -105,7 +106,7 @@ class PeerCertificatesTest {
                         "verify = verify_peer",
                         "partial_chain = true",
                         "fail_if_no_peer_cert = false"))
-                .containsExactly("root", "first", "second", "rootless", "none");
+                .containsExactly("root", "first", "second", "rootless", "pinned0", "root itself", "none");
     }
 
     @Test
@@ -118,7 +119,7 @@ class PeerCertificatesTest {
         Settings settings = settings("cluster.ssl_options", "cluster.port", "depth = 1");
         SSLContext node =
                 ClusterSettings.of(settings, Map.of(), "127.0.0.1", "n").tlsContext();
-        for (String peer : List.of("first", "rootless")) {
+        for (String peer : List.of("first", "rootless", "pinned0")) {
             handshake(CLIENTS.get(peer), node);
             handshake(node, CLIENTS.get(peer));
         }
