@@ -158,12 +158,10 @@ class CutLinkTest extends ReplicationScenario {
         leader = node(number);
         queue = cluster.declare(leader, "idle", Map.of("x-queue-type", "quorum"));
         faults.stallDisk(leader);
-        leader.clusterNode().setDiskStalled(true);
-        cluster.run(2_000);
+        cluster.run(12_000);
         assertThat(cluster.leader(queue)).isNotSameAs(leader);
         assertThat(node(3).cluster().members().get(number - 1).alarms()).containsExactly("its disk does not respond");
         publish(node(3), 1);
-        leader.clusterNode().setDiskStalled(false);
     }
 
     @Test

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -88,6 +90,17 @@ class FailureDetectorTest {
         NodeAvailability down = new NodeAvailability(1, List.of(B.node()), List.of(), List.of());
         assertThat(detector.correct(ALL_UP)).isEqualTo(ALL_UP);
         assertThat(detector.correct(down)).isEqualTo(down);
+    }
+
+    @Test
+    void aHeartbeatBeginsWithAllThatOlderNodesSendAndRead() {
+        Heartbeat heartbeat = new Heartbeat(List.of(), 7, false, B.node());
+        ByteBuf bytes = Unpooled.buffer();
+        heartbeat.write(bytes);
+        ByteBuf older = Unpooled.buffer().writeInt(0).writeLong(7);
+        assertThat(bytes.slice(0, older.readableBytes())).isEqualTo(older);
+        assertThat(Heartbeat.read(bytes)).isEqualTo(heartbeat);
+        assertThat(Heartbeat.read(older)).isEqualTo(new Heartbeat(List.of(), 7, true, null));
     }
 
     @Test
