@@ -12,23 +12,28 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumers of a quorum queue that loses its leader, or the lane to it. */
 class ConsumerFailoverTest extends FailoverScenario {
-    @Test
-    void aBrokenLaneKeepsTheActiveConsumerAndItsDeliveries() {
+    /** A broken lane to the catalog's leader causes a failover. Over any other, the origin resumes with the same leader. */
+    @ParameterizedTest
+    @ValueSource(ints = {STABLE, THIRD})
+    void aBrokenLaneKeepsTheActiveConsumerAndItsDeliveries(int node) {
+        int other = node == THIRD ? STABLE : THIRD;
         cluster.declareQuorum(Q, Map.of("x-single-active-consumer", true));
-        RecordingClient active = connect().consume(Q, 4, false);
-        RecordingClient waiting = connect(THIRD).consume(Q, 4, false);
+        RecordingClient active = connect(node).consume(Q, 4, false);
+        RecordingClient waiting = connect(other).consume(Q, 4, false);
         fill(2);
         active.awaitDeliveries(2);
-        cluster.cut(LEADER, STABLE);
-        connect(THIRD).publish(Q, numbers(2, 6));
+        cluster.cut(LEADER, node);
+        connect(other).publish(Q, numbers(2, 6));
         cluster.run(100);
-        cluster.freeze(STABLE);
-        cluster.breakLanes(STABLE, LEADER);
+        cluster.freeze(node);
+        cluster.breakLanes(node, LEADER);
         cluster.run(200);
-        cluster.thaw(STABLE);
+        cluster.thaw(node);
         cluster.run(3_000);
         assertThat(active.bodies()).isEqualTo(numbers(0, 4));
         active.ackAll();
@@ -36,6 +41,7 @@ class ConsumerFailoverTest extends FailoverScenario {
         assertThat(active.bodies()).isEqualTo(numbers(0, 6));
         assertThat(waiting.deliveries).isEmpty();
         assertThat(active.failures()).isEmpty();
+        assertThat(cluster.isLedBy(Q, LEADER)).isEqualTo(node == THIRD);
     }
 
     @Test
