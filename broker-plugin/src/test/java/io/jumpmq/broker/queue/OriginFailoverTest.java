@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.failover.FailoverQueue;
 import io.jumpmq.cluster.failover.Origins;
@@ -18,15 +19,13 @@ import org.junit.jupiter.api.Test;
 class OriginFailoverTest {
     private final LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
     private final QueueRecord queue = test.node.vhost().requireQueue("q");
-    private final FailoverQueue port = new FailoverQueue(
-            queue,
-            route(),
-            new Origins(
-                    test.node.broker().incarnation(),
-                    test.node.loops(),
-                    test.node.broker().memory(),
-                    new DropCounters(),
-                    new TransferLimits(1, 1, 1, 1, 10_000)));
+    private final Origins origins = new Origins(
+            test.node.broker().incarnation(),
+            test.node.loops(),
+            test.node.broker().memory(),
+            new DropCounters(),
+            new TransferLimits(1, 1, 1, 1, 10_000));
+    private final FailoverQueue port = new FailoverQueue(queue, route(), origins);
     private final List<String> answers = new ArrayList<>();
 
     OriginFailoverTest() throws IOException {}
@@ -66,12 +65,14 @@ class OriginFailoverTest {
         publish("sent");
         test.run(test.leader()::abandon);
         publish("kept");
+        List<QueueReply<Fetched>> fetched = test.ask(answer -> port.get(test.loop(), false, answer));
         test.node.advance(FailoverQueue.TIMEOUT_MILLIS - 1);
         assertThat(answers).isEmpty();
 
         test.node.advance(1);
         assertThat(answers).containsExactly("sent UNKNOWN", "kept UNREACHABLE", "1 false");
         assertThat(test.here.heard).endsWith("QUEUE_UNREACHABLE");
+        assertThat(fetched).hasSize(1);
     }
 
     @Test
@@ -138,6 +139,71 @@ class OriginFailoverTest {
         commit("1");
 
         assertThat(answers).containsExactly("1 false");
+    }
+
+    @Test
+    void aRefusedClaimIsNotRepeatedAtTheNextLeader() {
+        holdTwo();
+        LeaderUnderTest.Client other = test.connect(2);
+        other.subscribe(2, false);
+        test.failOver();
+        other.resume();
+        test.new Client(test.here.origin).resume();
+        followCatalog();
+
+        test.failOver();
+        followCatalog();
+        other.resume();
+        assertThat(other.held).containsOnlyKeys("1", "2");
+    }
+
+    @Test
+    void aCommitFailsIfItsChannelReturnsTheDelivery() {
+        holdTwo();
+        Delivery delivery = test.here.held.get("1");
+        test.run(() -> {
+            port.watchSettlement(test.loop(), delivery, isSafe -> answers.add("1 " + isSafe));
+            port.close(test.loop(), List.of(), List.of(delivery), ConsumerExit.LEFT, closed -> {});
+        });
+
+        assertThat(answers).containsExactly("1 false");
+    }
+
+    @Test
+    void anOriginKeepsTryingUntilALeaderHasStarted() {
+        test.run(test.leader()::abandon);
+        publish("1");
+        test.node.advance(2_000);
+        test.failOver();
+        test.node.advance(100);
+
+        assertThat(answers).containsExactly("1 ACCEPTED");
+    }
+
+    @Test
+    void aConsumerOutlivesItsLaneAndAChangeOfTheLeadingReplica() {
+        holdTwo();
+        test.run(() -> port.laneLost(test.loop(), queue.site().node().node()));
+        test.node.advance(100);
+        test.failOver();
+        test.run(() ->
+                port.follow(new Route(new QueueSite(queue.site().node(), 99), queue.replicas(), true, test::leader)));
+        commit("1");
+
+        assertThat(test.here.heard).containsExactly("1", "2");
+        assertThat(answers).containsExactly("1 true");
+    }
+
+    @Test
+    void nothingIsResentToALeaderThatIsMerelySlow() {
+        test.withholdSafety(true);
+        publish("1");
+        test.node.advance(2_000);
+        publish("2");
+        followCatalog();
+        test.run(() -> port.resumptionRequested(test.loop()));
+
+        assertThat(origins.resentPublishes()).isZero();
     }
 
     private Route route() {

@@ -31,15 +31,17 @@ class CatchUpTest extends ThreeReplicas {
     }
 
     @Test
-    void missedDeletionsAndDeliveryCountsArrive() {
+    void missedDeletionsDeliveryCountsAndTablesArrive() {
         a.publish("1", "2");
         pass(100);
         ReplicaSet set = leaveBehindC();
         a.take(Settlement.ACK);
         a.take(Settlement.REQUEUE);
+        a.run(() -> a.replica.log().saveTable(new byte[] {7}));
         adopt(set, c);
 
         expectInSyncWith("2*");
+        assertThat(c.disks.flushed().table(c.replica.storeId())).containsExactly(7);
     }
 
     @ParameterizedTest
@@ -78,7 +80,9 @@ class CatchUpTest extends ThreeReplicas {
         a.publish("damaged", "2", "3");
         pass(100);
         assertThat(a.disks.damage("damaged")).isTrue();
+        b.node.stallDisk(200);
         adopt(set, c);
+        links.reset(1, 2); // The first answer is lost.
 
         expectInSyncWith("damaged", "2", "3");
         assertThat(a.flushed()).contains("damaged");
@@ -112,6 +116,7 @@ class CatchUpTest extends ThreeReplicas {
         c.store.holdFlushes(false);
         pass(200);
         assertThat(c.progress()).isEqualTo(before);
+        assertThat(c.flushed()).as("lowest first").containsExactly("1", "2");
 
         expectInSyncWith("1", "2", "3", "4");
         assertThat(c.progress()).isGreaterThan(before).isEqualTo(a.progress());

@@ -2,9 +2,11 @@ package io.jumpmq.cluster.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Replica;
 import io.jumpmq.broker.catalog.ReplicaSet;
@@ -26,6 +28,7 @@ import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.SimulatedLinks;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
@@ -33,11 +36,13 @@ import io.jumpmq.store.SimulatedDisks;
 import io.jumpmq.store.SimulatedStore;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 
 /**
  * One real replica on a simulated node without Raft. Its requests go to the node's own catalog, and it acts on a
@@ -52,6 +57,9 @@ final class ReplicaUnderTest {
     final ReplicaLoop shared;
     final LocalReplica replica;
     final List<String> confirmed = new ArrayList<>();
+
+    /** How many of the next requests to the catalog time out. */
+    int timeouts;
 
     private final QueueRecord queue;
     private QueueContext context;
@@ -78,7 +86,8 @@ final class ReplicaUnderTest {
                 return here.lead(placed, 0, MessageStore.VOLATILE.open(0, here.loopOf(placed), null));
             }
         };
-        node = new SimulatedNode(simulation, store, new SimulatedNode.Shape(1, 1 << 30, 1 << 20, loops -> placement));
+        node = new SimulatedNode(
+                simulation, withTimeouts(), new SimulatedNode.Shape(1, 1 << 30, 1 << 20, loops -> placement));
         FieldTable quorum = FieldTable.of(Map.of("x-queue-type", "quorum"));
         var unused = node.broker()
                 .commands()
@@ -105,6 +114,36 @@ final class ReplicaUnderTest {
                 Links.Service.REPLICATION,
                 new LaneAcceptor(node.loops(), (peer, loop) -> new FollowerLane(shared, peer)));
         replica = new LocalReplica(shared, queue, queue.id(), false);
+    }
+
+    private NodeStorage withTimeouts() {
+        CatalogLog real = store.catalogLog();
+        CatalogLog log = new CatalogLog() {
+            @Override
+            public void attach(Machine machine) {
+                real.attach(machine);
+            }
+
+            @Override
+            public void propose(Batch batch, Consumer<Outcome> answer) {
+
+                if (timeouts-- > 0) {
+                    answer.accept(new Outcome.Unknown("timeout"));
+                } else {
+                    real.propose(batch, answer);
+                }
+            }
+        };
+        return (NodeStorage) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {NodeStorage.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("catalogLog") ? log : method.invoke(store, arguments));
+    }
+
+    /** Its catalog has exactly these nodes as down from now on. */
+    void declareDown(NodeId... nodes) {
+        apply(new Change.AvailabilityChanged(new NodeAvailability(1, List.of(nodes), List.of(), List.of())));
     }
 
     Incarnation incarnation() {

@@ -3,7 +3,6 @@ package io.jumpmq.cluster.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.queue.Progress;
 import java.util.List;
@@ -158,11 +157,25 @@ class RolesTest extends ThreeReplicas {
         next.candidates = List.of(new ReplicaSet.Candidate(c.id, Progress.NONE, false));
         adopt(next.withInSync(a), c);
         pass(1_000);
-        c.apply(new Change.AvailabilityChanged(new NodeAvailability(1, List.of(a.id), List.of(), List.of())));
+        c.declareDown(a.id);
         pass(4_700);
         assertThat(c.decided().leader()).isEqualTo(a.incarnation());
 
         pass(500);
         assertThat(c.decided().leader()).isEqualTo((catalogVersion == 5 ? c : a).incarnation());
+    }
+
+    @Test
+    void aNewCandidateWaitsBeforeItsRequestAndBeforeARepeat() {
+        c.declareDown(a.id);
+        c.timeouts = 1;
+        Next next = next();
+        next.candidates = List.of(new ReplicaSet.Candidate(c.id, Progress.NONE, false));
+        adopt(next.withInSync(a), c);
+        pass(9_700);
+        assertThat(c.decided().leader()).isEqualTo(a.incarnation());
+
+        pass(600);
+        assertThat(c.decided().leader()).isEqualTo(c.incarnation());
     }
 }

@@ -2,9 +2,9 @@ package io.jumpmq.cluster.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.Progress;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +36,8 @@ class SafetyTest extends ThreeReplicas {
     @Test
     void aPurgeWaitsForTheFlushOfItsDeletions() {
         a.publish("1", "2");
+        pass(100);
+        a.node.pageOut();
         pass(100);
         c.store.holdFlushes(true);
         List<Integer> purged = new ArrayList<>();
@@ -127,13 +129,12 @@ class SafetyTest extends ThreeReplicas {
 
     @Test
     void aFollowerIsNotProposedWhileItLacksASafeRecord() {
-        NodeAvailability up = a.node.broker().catalog().cluster().availability();
-        a.apply(new Change.AvailabilityChanged(new NodeAvailability(1, List.of(c.id), List.of(), List.of())));
+        a.declareDown(c.id);
         adopt(next().withInSync(a, b), a, b);
         c.store.holdFlushes(true);
         a.publish("m");
         pass(100);
-        a.apply(new Change.AvailabilityChanged(up));
+        a.declareDown();
         pass(300);
 
         assertThat(a.confirmed).contains("m");
@@ -148,5 +149,55 @@ class SafetyTest extends ThreeReplicas {
 
         a.publish("x".repeat(2_000));
         assertThat(a.running().isThrottled()).isTrue();
+    }
+
+    /** The catalog refuses an addition by a leader that it has as down. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aRefusedFollowerIsAwaitedOnlyIfAnEarlierRequestMayStillSucceed(int timeouts) {
+        ReplicaSet set = leaveBehindC();
+        a.declareDown(a.id, b.id);
+        a.timeouts = timeouts;
+        adopt(set, c);
+        c.store.holdFlushes(true);
+        a.publish("m");
+        pass(2_000);
+
+        assertThat(a.confirmed).hasSize(1 - timeouts);
+    }
+
+    @Test
+    void aRequestThatTimesOutIsRepeatedTwiceASecond() {
+        a.timeouts = 2;
+        links.leave(3);
+        pass(900);
+        assertThat(a.decided().inSync()).contains(c.id);
+
+        pass(500);
+        assertThat(a.decided().inSync()).doesNotContain(c.id);
+    }
+
+    @Test
+    void anOnlyReplicaConfirmsAfterItsFlushAlsoBeforeItsRestartIsRecorded() {
+        QueueSite earlier = new QueueSite(new Incarnation(a.id, 0), a.replica.storeId());
+        adopt(ReplicaSet.of(earlier, 1), a);
+        a.store.holdFlushes(true);
+
+        expectConfirmOnlyAfter(200, () -> a.store.holdFlushes(false));
+    }
+
+    @Test
+    void aMessageThatIsDamagedBeforeAnyFollowerHasItIsNotConfirmed() {
+        Next next = next();
+        next.epoch = 2;
+        ReplicaSet set = next.withInSync(a, b, c);
+        adopt(set, a);
+        a.publish("damaged", "2");
+        assertThat(a.disks.damage("damaged")).isTrue();
+        adopt(set, b, c);
+        pass(500);
+
+        assertThat(b.flushed()).containsExactly("2");
+        assertThat(a.confirmed).doesNotContain("damaged");
     }
 }
