@@ -97,12 +97,16 @@ public final class HttpThreads implements AutoCloseable {
         return pool;
     }
 
-    /** Interrupts a pool's requests and waits for their answers, which need the I/O thread. Before {@link #close}. */
+    /** Lets a pool's requests answer, which needs the I/O thread, and interrupts slow ones. Before {@link #close}. */
     public static void stop(ExecutorService pool) {
-        pool.shutdownNow();
+        pool.shutdown();
         try {
-            pool.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+            if (!pool.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+                pool.shutdownNow();
+                pool.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+            }
         } catch (InterruptedException e) {
+            pool.shutdownNow();
             Thread.currentThread().interrupt();
         }
     }
