@@ -53,6 +53,8 @@ class NodeSettingsTest {
                         "--set=default_pass=" + SECRET,
                         "--set=vm_memory_high_watermark.absolute=64MB",
                         "--set=listeners.tcp.more=127.0.0.1:0",
+                        "--set=node_tags.az=eu-1a",
+                        "--set=node_tags.rack=",
                         "--set=hipe_compile=false",
                         "--set=jumpmq.quorum_queue.default_delivery_limit=1",
                         "--data-dir=" + folder.resolve("data"))
@@ -113,6 +115,7 @@ class NodeSettingsTest {
 
     @Test
     void ofARunningServer() throws Exception {
+        assertThat(get("overview").path("node_tags")).hasToString("{\"az\":\"eu-1a\"}");
         String node = "nodes/" + get("nodes").path(0).path("name").asText();
         Map<String, String> values = new HashMap<>();
         Map<String, Boolean> set = new HashMap<>();

@@ -21,7 +21,7 @@ public final class ApiRoutes {
         ScatterGather gathering = new ScatterGather(node, parts);
         ScatterGather withRouters = gathering.withRouters();
         OperatorChannel channel = new OperatorChannel(node.broker());
-        new OverviewResources(node, gathering, statistics).addTo(routes);
+        new OverviewResources(node, gathering, statistics, control).addTo(routes);
         new HealthResources(node, channel).addTo(routes);
         new ConnectionResources(node, withRouters, statistics).addTo(routes);
         new ExchangeResources(node, withRouters, statistics, channel, node.format()).addTo(routes);

@@ -8,6 +8,7 @@ import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.NodeStats;
 import io.jumpmq.management.stats.ProcessStats;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +32,10 @@ final class OverviewResources {
     private final RingDigest rings = new RingDigest();
     private final ScatterGather gathering;
     private final Statistics statistics;
+    private final Control control;
 
-    OverviewResources(Node node, ScatterGather gathering, Statistics statistics) {
+    OverviewResources(Node node, ScatterGather gathering, Statistics statistics, Control control) {
+        this.control = control;
         this.node = node;
         this.gathering = gathering;
         this.statistics = statistics;
@@ -151,6 +155,18 @@ final class OverviewResources {
         return Listing.of(call, whole);
     }
 
+    /** From the settings, since only a cluster's catalog has tags. */
+    private Map<String, String> nodeTags() {
+        String prefix = "node_tags.";
+        Map<String, String> tags = new TreeMap<>();
+        control.settings().forEach((key, value) -> {
+            if (key.startsWith(prefix) && !value.isEmpty()) {
+                tags.put(key.substring(prefix.length()), value);
+            }
+        });
+        return tags;
+    }
+
     private Answer overview(Call call) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("management_version", node.settings().rabbitMqVersion());
@@ -164,6 +180,7 @@ final class OverviewResources {
         addVersions(map);
         map.put("cluster_name", node.clusterName());
         map.put("cluster_tags", clusterTags());
+        map.put("node_tags", nodeTags());
         String queueType = node.settings().defaultQueueType();
         map.put("default_queue_type", queueType.isEmpty() ? "classic" : queueType);
         map.put("is_op_policy_updating_enabled", true);
