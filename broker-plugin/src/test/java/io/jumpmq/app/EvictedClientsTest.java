@@ -7,8 +7,12 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.amqp.Environment;
+import com.rabbitmq.client.amqp.Management;
+import com.rabbitmq.client.amqp.impl.AmqpEnvironmentBuilder;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.cluster.link.FaultProxy;
+import io.jumpmq.management.Api;
 import jakarta.jms.JMSException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -71,9 +75,34 @@ class EvictedClientsTest {
         return run.out();
     }
 
+    private void cutOffThirdNode() {
+        proxies.forEach(proxy -> proxy.cut("n3"));
+        List.of("n1", "n2").forEach(proxies.get(2)::cut);
+    }
+
     private void awaitQueues(int count) {
         await().untilAsserted(() ->
                 assertThat(run("ctl list_queues --silent name").lines()).hasSize(count));
+    }
+
+    @Test
+    void anAmqp10DeclarationWaitsForTheEvictionOfATemporaryQueue() {
+        Api.of(nodes.get(2))
+                .put("queues/%2F/replies", "{\"durable\":false,\"auto_delete\":true}")
+                .expect(201);
+        try (Environment environment = new AmqpEnvironmentBuilder().build()) {
+            Management management = environment
+                    .connectionBuilder()
+                    .username("guest")
+                    .password("guest")
+                    .host("127.0.0.1")
+                    .port(nodes.get(0).port())
+                    .build()
+                    .management();
+            cutOffThirdNode();
+            management.queue("replies").autoDelete(true).declare();
+        }
+        assertThat(run("ctl list_queues --silent name node")).isEqualTo("replies\tn1\n");
     }
 
     @Test
@@ -95,8 +124,7 @@ class EvictedClientsTest {
             jms.createSession().createTemporaryQueue();
             awaitQueues(3);
 
-            proxies.forEach(proxy -> proxy.cut("n3"));
-            List.of("n1", "n2").forEach(proxies.get(2)::cut);
+            cutOffThirdNode();
             awaitQueues(1);
             assertThat(owner.isOpen()).isTrue();
             proxies.forEach(FaultProxy::mend);

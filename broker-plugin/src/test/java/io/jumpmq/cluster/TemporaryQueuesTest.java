@@ -85,6 +85,14 @@ class TemporaryQueuesTest {
         cluster.run(1_000);
     }
 
+    /** As if a member were too old for it. */
+    private void disableEviction() {
+        Change older = new Change.CatalogVersionRaised(ClusterRecord.QUEUE_EVICTION - 1);
+        cluster.nodes().stream()
+                .filter(ClusteredNode::isUp)
+                .forEach(node -> node.broker().broker().catalog().apply(older));
+    }
+
     private void expectNotFoundWithin(long millis) {
         assertThat(elsewhere.answersWithin(millis))
                 .singleElement()
@@ -164,6 +172,16 @@ class TemporaryQueuesTest {
     }
 
     @Test
+    void aDeclarationFailsAfterThirtySecondsWithoutAnEviction() {
+        home.crash();
+        elsewhere.send(DECLARE);
+        cluster.run(500);
+        disableEviction();
+        assertThat(elsewhere.answersWithin(29_000)).isEmpty();
+        expectNotFoundWithin(2_000);
+    }
+
+    @Test
     void aNodeWithoutAQuorumDoesNotWait() {
         home.crash();
         cluster.nodes().get(1).crash();
@@ -173,8 +191,7 @@ class TemporaryQueuesTest {
 
     @Test
     void nothingIsEvictedOrAwaitedWhileAMemberIsTooOld() {
-        Change older = new Change.CatalogVersionRaised(ClusterRecord.QUEUE_EVICTION - 1);
-        cluster.nodes().forEach(node -> node.broker().broker().catalog().apply(older));
+        disableEviction();
         home.crash();
         elsewhere.send(DECLARE);
         expectNotFoundWithin(2_000);
