@@ -44,6 +44,12 @@ public final class ClusterRecord {
     /** From this version on, members have {@link NodeTags}, and replicas spread over {@link Zones}. */
     public static final int ZONES = 5;
 
+    /** From this version on, a candidate may ask for an election: {@link ReplicaRequest.Kind#ELECT}. */
+    public static final int CANDIDATE_ELECTIONS = 5;
+
+    /** A member that knows this version resumes with a queue's leader when that requests it. */
+    public static final int RESUMPTION_REQUESTS = 5;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 

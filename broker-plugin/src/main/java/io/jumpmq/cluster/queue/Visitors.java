@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.Claimants;
@@ -12,8 +13,6 @@ import java.util.stream.Stream;
 
 /** The lanes by which other nodes and routers reach the queues on this node. Any thread. */
 final class Visitors {
-    /** A member that knows this catalog version also knows {@link Numbers#RESUMPTION_REQUEST}. */
-    private static final int REQUESTS_CATALOG_VERSION = 5;
 
     private record Visit(Incarnation peer, QueueHost host) {}
 
@@ -46,7 +45,7 @@ final class Visitors {
 
     /** Sends a {@link Numbers#RESUMPTION_REQUEST} on each lane of a peer, and returns whether the peer knows it. */
     boolean requestResumption(Catalog catalog, NodeId peer, long storeId) {
-        boolean isKnown = catalog.cluster().versionOf(peer) >= REQUESTS_CATALOG_VERSION;
+        boolean isKnown = catalog.cluster().versionOf(peer) >= ClusterRecord.RESUMPTION_REQUESTS;
         for (Visit visit : of(peer)) {
             isKnown |= visit.host.requestResumption(storeId);
         }

@@ -14,9 +14,6 @@ import java.util.Objects;
 final class Candidacy {
     private static final long WAIT_MILLIS = 5_000;
 
-    /** The first catalog version with {@link ReplicaRequest.Kind#ELECT}. */
-    private static final int CATALOG_VERSION = 5;
-
     private final ReplicaLoop shared;
     private final QueueRecord queue;
     private long dueMillis;
@@ -42,7 +39,7 @@ final class Candidacy {
         ClusterRecord cluster = shared.node.commands().catalog().cluster();
         NodeId self = shared.node.incarnation().node();
         ReplicaSet set = Objects.requireNonNull(queue.replicas());
-        if (cluster.version() < CATALOG_VERSION || !set.mayElect(self, cluster.availability())) {
+        if (cluster.version() < ClusterRecord.CANDIDATE_ELECTIONS || !set.mayElect(self, cluster.availability())) {
             restartWait();
         } else if (shared.loop.nowMillis() >= dueMillis) {
             restartWait(); // A request that is lost or stale is repeated after it.
