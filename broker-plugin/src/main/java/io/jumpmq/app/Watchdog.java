@@ -5,7 +5,6 @@ import io.jumpmq.management.node.Node;
 import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.Connections;
-import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.store.DiskStore;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -86,9 +85,8 @@ final class Watchdog implements AutoCloseable {
     private static boolean holdsKeys(ChannelInfo channel) {
         return channel.unacknowledged() > 0
                 && channel.consumers().stream()
-                        .map(ConsumerInfo::queue)
-                        .anyMatch(queue ->
-                                queue.settings().quorum() && queue.settings().elastic() != null);
+                        .map(consumer -> consumer.queue().settings())
+                        .anyMatch(queue -> queue.quorum() && (queue.elastic() != null || queue.singleActiveConsumer()));
     }
 
     @Override

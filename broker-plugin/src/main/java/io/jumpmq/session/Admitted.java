@@ -6,6 +6,7 @@ import io.jumpmq.broker.Firehose;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.Publication;
 import io.jumpmq.broker.queue.PublishOutcome;
 import io.jumpmq.broker.queue.QueueUnreachableException;
 import io.jumpmq.broker.runtime.Publisher;
@@ -14,6 +15,7 @@ import io.jumpmq.security.Principal;
 import io.jumpmq.security.Token;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import org.jspecify.annotations.Nullable;
 
 /** A connection whose user is known and in a virtual host, as far as that is the same in all protocols. */
 public abstract class Admitted implements Stage {
@@ -90,7 +92,21 @@ public abstract class Admitted implements Stage {
     /** A publisher for one of its channels or links. */
     public final Publisher newPublisher() {
         Broker broker = context().broker();
-        return broker.routers().publisher(broker, vhost(), context().loop(), ackBarrier);
+        return broker.routers().publisher(broker, vhost(), context().loop(), this::watchPublish);
+    }
+
+    /** While a link is cut, a publish without a confirm is followed too, so that its failure closes the connection. */
+    private Publication.@Nullable Settlement watchPublish() {
+        Publication.Settlement barrier = ackBarrier.watch();
+        if (context().broker().queues().placement().cutLink().isEmpty()) {
+            return barrier;
+        }
+        return (publication, outcome) -> {
+            if (barrier != null) {
+                barrier.settled(publication, outcome);
+            }
+            onPublished(outcome);
+        };
     }
 
     /** Counts a delivery with automatic acknowledgement that could not be written to the client. */

@@ -113,6 +113,7 @@ class CutLinkClientsTest {
         consumer.basicConsume("q", (tag, message) -> {}, cancel::complete);
         Channel publisher = channel(nodes.get(0));
         publisher.confirmSelect();
+        Channel withoutConfirms = channel(nodes.get(0));
         try (jakarta.jms.Connection jms = new JmsConnectionFactory(
                         "amqp://127.0.0.1:" + nodes.get(0).port())
                 .createConnection("guest", "guest")) {
@@ -125,6 +126,8 @@ class CutLinkClientsTest {
 
             expectClose(consumer, "link to node 'n2' is down");
             expectClose(publisher, "link to node 'n2' is down");
+            withoutConfirms.basicPublish("", "q", null, new byte[0]);
+            expectClose(withoutConfirms, "link to node 'n2' is down");
             await().until(() -> failures.toString().contains("link to node 'n2' is down"));
         }
         assertThat(cancel).as("a cancelled consumer would not be recovered").isNotDone();
@@ -148,19 +151,28 @@ class CutLinkClientsTest {
         }
     }
 
+    /** A consumer with one unacknowledged message of a quorum queue that has this argument. */
+    private Channel holder(JumpMq at, String argument) throws Exception {
+        Channel holder = channel(at);
+        holder.queueDeclare(argument, true, false, false, Map.of("x-queue-type", "quorum", argument, true));
+        CompletableFuture<Object> delivery = new CompletableFuture<>();
+        holder.basicConsume(argument, (tag, message) -> delivery.complete(message), tag -> {});
+        holder.basicPublish("", argument, null, new byte[0]);
+        await().until(delivery::isDone);
+        return holder;
+    }
+
     @Test
     void anIsolatedNodeClosesOnlyTheConnectionsThatHoldKeys() throws Exception {
-        Channel holder = channel(nodes.get(2));
+        Channel holder = holder(nodes.get(2), "x-elastic");
+        Channel active = holder(nodes.get(2), "x-single-active-consumer");
         Channel publisher = channel(nodes.get(2));
-        holder.queueDeclare("q", true, false, false, Map.of("x-queue-type", "quorum", "x-elastic", true));
-        CompletableFuture<Object> delivery = new CompletableFuture<>();
-        holder.basicConsume("q", (tag, message) -> delivery.complete(message), tag -> {});
-        publisher.basicPublish("", "q", null, new byte[0]);
-        await().until(delivery::isDone);
+        publisher.basicPublish("", "x-elastic", null, new byte[0]);
 
         cut(1, 3);
         cut(2, 3);
         expectClose(holder, "keys");
+        expectClose(active, "keys");
         assertThat(publisher.isOpen()).isTrue();
         assertThat(readiness(nodes.get(2))).isEqualTo(200);
     }
