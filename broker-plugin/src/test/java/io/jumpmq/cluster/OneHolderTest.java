@@ -2,6 +2,7 @@ package io.jumpmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.QueueRecord;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -14,7 +15,7 @@ class OneHolderTest extends ReplicationScenario {
 
     /** The holder's node has no replica, so its stalls delay no hand-over. */
     private void startWithHolder() throws IOException {
-        start(4, Map.of("x-single-active-consumer", true));
+        start(4, Map.of("x-single-active-consumer", true), node -> node.loops(3));
         origin = bystanders().get(0);
         publish(leader, 3);
         holder = hold(origin, 2);
@@ -82,6 +83,19 @@ class OneHolderTest extends ReplicationScenario {
         cluster.run(300);
         stallLoops(origin, 3_000);
         faults.breakLanes(origin, otherFollower);
+
+        expectTheHolderToContinue();
+    }
+
+    @Test
+    void aLaneMayBreakAgainWhileTheLeaderWorksOnAResumption() throws IOException {
+        startWithHolder();
+        QueueRecord record = leader.broker().vhost().queue(queue.name);
+        faults.stall(leader, leader.broker().broker().queues().loopOf(record), 1_400);
+        for (int breaks = 0; breaks < 3; breaks++) {
+            faults.breakLanes(origin, leader);
+            cluster.run(400);
+        }
 
         expectTheHolderToContinue();
     }

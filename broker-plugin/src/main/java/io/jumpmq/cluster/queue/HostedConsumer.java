@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.broker.queue.Subscriber;
 import io.jumpmq.broker.queue.Subscription;
+import org.jspecify.annotations.Nullable;
 
 /** A consumer of a queue that runs here whose client is connected to another node. */
 final class HostedConsumer implements Subscriber {
@@ -23,6 +24,9 @@ final class HostedConsumer implements Subscriber {
     private boolean hasLeft;
 
     /** @param number what the other node knows it by */
+    /** Null unless it came with a resumption. */
+    Parting.@Nullable Identity identity;
+
     HostedConsumer(HostedDeliveries deliveries, Outbox outbox, LeaderPort queue, long number, Subscription terms) {
         this.deliveries = deliveries;
         this.outbox = outbox;

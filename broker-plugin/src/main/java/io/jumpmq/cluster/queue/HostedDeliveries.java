@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
@@ -51,6 +52,9 @@ final class HostedDeliveries {
     /** Queues that got something back that was on its way to a consumer when it left. */
     private final Set<LeaderPort> late = new HashSet<>();
 
+    /** The leaders that have not answered a resumption yet. */
+    private final List<LeaderPort> resuming = new ArrayList<>();
+
     private boolean isOver;
     private boolean isStandbyCheckScheduled;
 
@@ -96,14 +100,23 @@ final class HostedDeliveries {
         }
     }
 
-    /** @param suspended what the origin left at this leader when its last lane broke */
-    void resume(ResumptionCodec.Received received, Parting suspended, long question) {
+    List<LeaderPort> resuming() {
+        return resuming;
+    }
+
+    /**
+     * @param suspended what the origin left at this leader when its last lane broke
+     * @param ifClosed receives what the origin has at the leader, if this lane closes before the answer
+     */
+    void resume(ResumptionCodec.Received received, Parting suspended, long question, Receiver<Parting> ifClosed) {
         LeaderPort leader = suspended.leader;
         List<HostedConsumer> hosted = new ArrayList<>();
         List<Resumption.Consumer> resumed = new ArrayList<>();
         for (ResumptionCodec.ReceivedConsumer one : received.consumers()) {
             HostedConsumer consumer = new HostedConsumer(this, outbox, leader, one.number(), one.terms());
-            long replaces = suspended.consumers.getOrDefault(one.replaces(), 0L);
+            consumer.identity = new Parting.Identity(one.terms(), one.subscribedMillis());
+            long replaces = suspended.consumers.getOrDefault(
+                    one.replaces(), suspended.resumed.getOrDefault(consumer.identity, 0L));
             hosted.add(consumer);
             resumed.add(new Resumption.Consumer(
                     one.terms(), consumer, one.servedEpoch(), one.subscribedMillis(), replaces));
@@ -112,11 +125,16 @@ final class HostedDeliveries {
                 new Resumption.Replaced(List.copyOf(suspended.consumers.values()), suspended.deliveries);
         Resumption resumption =
                 new Resumption(received.origin(), received.resendFrom(), resumed, received.claims(), replaced);
+        resuming.add(leader);
         leader.resume(loop, resumption, reply -> {
+            resuming.remove(leader);
             if (reply instanceof Answered<Resumed> answered) {
                 onResumed(leader, hosted, received.claims(), answered.value());
             } else if (!suspended.consumers.isEmpty() || !suspended.deliveries.isEmpty()) {
                 suspended.release(loop);
+            }
+            if (isOver) {
+                ifClosed.receive(takeBack().stream().findAny().orElseGet(() -> new Parting(leader)));
             }
             outbox.answer(question, reply, ResumptionCodec::write);
         });
@@ -137,9 +155,6 @@ final class HostedDeliveries {
             if (Resumed.isGranted(attempt)) {
                 held.add(new Held(leader, new Delivery(message, claims.get(i).position(), attempt, 0, 0)));
             }
-        }
-        if (isOver) {
-            takeBack().forEach(parting -> parting.release(loop));
         }
     }
 
@@ -218,9 +233,11 @@ final class HostedDeliveries {
 
     private static void add(Map<LeaderPort, Parting> partings, HostedConsumer consumer) {
         consumer.leave();
-        partings.computeIfAbsent(consumer.queue(), Parting::new)
-                .consumers
-                .put(consumer.number(), consumer.queuesNumber());
+        Parting parting = partings.computeIfAbsent(consumer.queue(), Parting::new);
+        parting.consumers.put(consumer.number(), consumer.queuesNumber());
+        if (consumer.identity != null) {
+            parting.resumed.putIfAbsent(consumer.identity, consumer.queuesNumber());
+        }
     }
 
     private static void add(Map<LeaderPort, Parting> partings, Held delivery) {

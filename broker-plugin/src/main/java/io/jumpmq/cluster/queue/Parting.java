@@ -6,17 +6,25 @@ import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.Delivery;
 import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.Subscription;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /** Consumers of another node that leave one leader, and the deliveries that return to it. */
 final class Parting {
+    /** Identifies a resumed consumer whose origin never got the answer, and so does not know its number. */
+    record Identity(Subscription terms, long subscribedMillis) {}
+
     final LeaderPort leader;
 
     /** The leader's numbers, by those on the other node. */
     final Map<Long, Long> consumers = new LinkedHashMap<>();
+
+    /** The leader's numbers of those that came with a resumption. */
+    final Map<Identity, Long> resumed = new HashMap<>(0);
 
     final List<Delivery> deliveries = new ArrayList<>();
 

@@ -162,15 +162,13 @@ final class QueueHost implements LaneHandler {
         outbox.close();
         early.clear();
         figures.close();
-        for (Parting parting : deliveries.takeBack()) {
-            Long id = outlivingLane.get(parting.leader);
-            if (id != null) {
-                hasSuspended = true;
-                origins.suspend(origin, parting, () -> remindOrigin(id, parting.leader));
-            } else {
-                parting.close(loop, ConsumerExit.INTERRUPTED, returned -> {});
-            }
-        }
+        deliveries
+                .takeBack()
+                .forEach(parting ->
+                        suspendOr(parting, () -> parting.close(loop, ConsumerExit.INTERRUPTED, returned -> {})));
+        deliveries.resuming().stream()
+                .filter(outlivingLane::containsKey)
+                .forEach(leader -> origins.expect(origin, leader));
         for (LeaderPort port : attached.values()) {
             if (port instanceof QueueLeader leader) {
                 leader.laneLost(loop, origin);
@@ -178,6 +176,16 @@ final class QueueHost implements LaneHandler {
         }
         attached.clear();
         origins.leave(origin, this);
+    }
+
+    private void suspendOr(Parting parting, Runnable otherwise) {
+        Long id = outlivingLane.get(parting.leader);
+        if (id == null) {
+            otherwise.run();
+        } else {
+            hasSuspended = true;
+            origins.suspend(origin, parting, () -> remindOrigin(id, parting.leader));
+        }
     }
 
     /** Asks the origin of this closed lane to resume over another. Returns false if it never will at this leader. */
@@ -327,7 +335,15 @@ final class QueueHost implements LaneHandler {
         if (received.outlivesLane()) {
             outlivingLane.put(leader, id);
         }
-        deliveries.resume(received, origins.takeSuspended(origin, leader), question);
+        origins.whenSuspended(origin, leader, () -> {
+            if (!hasEnded) {
+                deliveries.resume(
+                        received,
+                        origins.takeSuspended(origin, leader),
+                        question,
+                        parting -> suspendOr(parting, () -> parting.release(loop)));
+            }
+        });
     }
 
     private void detach(long id) {

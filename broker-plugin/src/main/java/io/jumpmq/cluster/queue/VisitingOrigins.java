@@ -3,8 +3,11 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.LeaderPort;
 import io.jumpmq.broker.runtime.Claimants;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +22,9 @@ final class VisitingOrigins {
     private final Loop loop;
     private final Map<Long, Visit> visits = new HashMap<>();
     private final Map<Key, Parting> suspended = new HashMap<>();
+
+    /** What waits for the suspensions that are {@linkplain #expect expected}. */
+    private final Map<Key, List<Runnable>> waiting = new HashMap<>();
 
     VisitingOrigins(Loop loop) {
         this.loop = loop;
@@ -54,8 +60,27 @@ final class VisitingOrigins {
     void suspend(long origin, Parting parting, BooleanSupplier remind) {
         parting.consumers.values().forEach(consumer -> parting.leader.suspend(loop, consumer));
         Key key = new Key(origin, parting.leader);
-        suspended.put(key, parting);
+        Parting earlier = suspended.put(key, parting);
+        if (earlier != null) {
+            earlier.release(loop);
+        }
         awaitResumption(key, parting, remind);
+        Objects.requireNonNullElse(waiting.remove(key), List.<Runnable>of()).forEach(Runnable::run);
+    }
+
+    /** A lane has closed during a resumption, whose result will be {@linkplain #suspend suspended}. */
+    void expect(long origin, LeaderPort leader) {
+        waiting.putIfAbsent(new Key(origin, leader), new ArrayList<>());
+    }
+
+    /** Runs an action once all that an origin's earlier lanes had at a leader is suspended. */
+    void whenSuspended(long origin, LeaderPort leader, Runnable action) {
+        List<Runnable> actions = waiting.get(new Key(origin, leader));
+        if (actions == null) {
+            action.run();
+        } else {
+            actions.add(action);
+        }
     }
 
     private void awaitResumption(Key key, Parting parting, BooleanSupplier remind) {
