@@ -125,6 +125,7 @@ class ExitCodesTest {
         return Pattern.compile("^  (\\w+)(.*)$", Pattern.MULTILINE)
                 .matcher(run("ctl", "help").out())
                 .results()
+                .filter(verb -> !verb.group(1).equals("hash_password")) // It needs no broker.
                 .map(verb -> DynamicTest.dynamicTest(verb.group(1), () -> {
                     List<String> line = new ArrayList<>(List.of("ctl", verb.group(1)));
                     line.addAll(arguments(verb, definitions));
@@ -141,6 +142,9 @@ class ExitCodesTest {
 
     /** Something for each argument that a verb needs, of the first of several ways to use it. */
     private static List<String> arguments(MatchResult verb, Path definitions) {
+        if (verb.group(1).equals("update_vhost_metadata")) {
+            return List.of("x", "--description", "x"); // It needs one of its options.
+        }
         String first = verb.group(2).replaceAll("\\[[^\\]]*\\]", "").replaceAll("> \\|.*", ">");
         return Arrays.stream(first.split("<", -1))
                 .skip(1)

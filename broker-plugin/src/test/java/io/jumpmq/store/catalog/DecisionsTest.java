@@ -613,6 +613,12 @@ class DecisionsTest {
             };
         }
 
+        private Command vhostSetting() {
+            return random.nextInt(4) == 0
+                    ? new Command.SetVhostProtection(vhost(), random.nextBoolean())
+                    : new Command.SetVhostLimits(vhost(), limits());
+        }
+
         private Command membership() {
             int number = random.nextInt(3);
             NodeId node = NodeId.of(7, number);
@@ -663,7 +669,7 @@ class DecisionsTest {
                 case 20 -> topicPermission();
                 case 21 -> limitsOrParameter();
                 case 0 -> new Command.CreateVhost(name("/", "v"), name("mine", "yours"), tags());
-                case 1 -> seldom() ? new Command.DeleteVhost(vhost()) : new Command.SetVhostLimits(vhost(), limits());
+                case 1 -> seldom() ? new Command.DeleteVhost(vhost()) : vhostSetting();
                 case 2 -> new Command.PutUser(name("u", "w"), PasswordHash.of("p", new byte[4]), tags());
                 case 3 -> new Command.DeleteUser(name("u", "w"));
                 case 4 -> new Command.SetPermission(vhost(), name("u", "w"), permission());
