@@ -93,12 +93,21 @@ final class Authorities {
     /** Why peers of some listed certificates are refused, each reason with its remedy. */
     List<String> defects(Instant now) {
         Stream<String> ofPaths = listed.stream()
+                .filter(certificate -> isValid(certificate, now) || !isRenewed(certificate, now))
                 .map(certificate -> pathFrom(certificate, listed, now))
                 .flatMap(path -> defect(path, path.size() - 1, now).stream());
         Stream<String> ofLeaves = listed.stream()
                 .filter(certificate -> certificate.getBasicConstraints() < 0 && isRefusedAsSelfSigned(certificate))
                 .map(Authorities::selfSigned);
         return Stream.concat(ofPaths, ofLeaves).distinct().toList();
+    }
+
+    /** Whether a valid certificate with the same subject and key is listed. */
+    private boolean isRenewed(X509Certificate certificate, Instant now) {
+        return listed.stream()
+                .anyMatch(other -> isValid(other, now)
+                        && other.getSubjectX500Principal().equals(certificate.getSubjectX500Principal())
+                        && other.getPublicKey().equals(certificate.getPublicKey()));
     }
 
     private boolean isRefusedAsSelfSigned(X509Certificate peer) {
@@ -109,13 +118,20 @@ final class Authorities {
         return "the certificate " + name(peer) + " is self-signed: have a CA issue it, or set partial_chain = true";
     }
 
-    private Optional<String> defect(List<X509Certificate> path, int intermediates, Instant now) {
-        for (X509Certificate certificate : path) {
-            if (!isValid(certificate, now)) {
-                return Optional.of("the certificate " + name(certificate) + " is valid only from "
+    /** Describes the first of these certificates that has expired or is not valid yet. */
+    static Optional<String> dateDefect(List<X509Certificate> certificates, Instant now) {
+        return certificates.stream()
+                .filter(certificate -> !isValid(certificate, now))
+                .findFirst()
+                .map(certificate -> "the certificate " + name(certificate) + " is valid only from "
                         + certificate.getNotBefore().toInstant() + " to "
                         + certificate.getNotAfter().toInstant() + ": renew it");
-            }
+    }
+
+    private Optional<String> defect(List<X509Certificate> path, int intermediates, Instant now) {
+        Optional<String> ofDates = dateDefect(path, now);
+        if (ofDates.isPresent()) {
+            return ofDates;
         }
         X509Certificate last = path.get(path.size() - 1);
         if (!roots.contains(last)) {

@@ -116,6 +116,8 @@ public final class Tls {
                     clock);
             List<X509Certificate> shown = peers.authorities().complete(own.certificates, clock.instant());
             PrivateKeyEntry identity = new PrivateKeyEntry(key, shown.toArray(X509Certificate[]::new));
+            Authorities.dateDefect(own.certificates, clock.instant())
+                    .ifPresent(defect -> LOG.warn("{}: peers may refuse this node, because {}", own.file, defect));
             if (authorities != null && settings.clients() != ClientCertificate.NOT_REQUESTED) {
                 for (String defect : peers.authorities().defects(clock.instant())) {
                     LOG.warn("{}: some peers are refused, because {}", authorities.file, defect);

@@ -15,6 +15,8 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,6 +49,35 @@ class ConfigCheckTest {
                     .endsWith("is valid: 0 errors, 2 warnings\n");
         }
         assertThat(folder.toFile().list()).containsExactlyInAnyOrder("jumpmq.conf", "definitions.json");
+    }
+
+    @Test
+    void aServerCertificateOutsideItsDatesGetsAWarning() throws Exception {
+        for (int days : new int[] {-5, 5}) {
+            TestCertificate.of(folder, "own", Instant.now().plus(Duration.ofDays(days)), 1);
+            assertThat(check("management.ssl.certfile = HERE/own.crt\nmanagement.ssl.keyfile = HERE/own.key")
+                            .out())
+                    .contains("own.crt: peers may refuse this node", "'CN=own' is valid only from");
+        }
+    }
+
+    @Test
+    void anExpiredRootGetsNoWarningBesideARenewalWithItsKey() throws Exception {
+        TestCertificate.of(folder, "own", 9);
+        TestCertificate old = TestCertificate.authority(folder, "root", null, -1);
+        String settings = """
+            management.ssl.certfile = HERE/own.crt
+            management.ssl.keyfile = HERE/own.key
+            management.ssl.cacertfile = HERE/cas.pem
+            management.ssl.verify = verify_peer
+            management.ssl.fail_if_no_peer_cert = true
+            """;
+        TestCertificate.bundle(folder.resolve("cas.pem"), old, old.renewed(folder.resolve("renewed.crt")));
+        assertThat(check(settings).out()).endsWith("0 errors, 0 warnings\n");
+
+        TestCertificate otherKey = TestCertificate.authority(Files.createDirectory(folder.resolve("new")), "root");
+        TestCertificate.bundle(folder.resolve("cas.pem"), old, otherKey);
+        assertThat(check(settings).out()).contains("'CN=root' is valid only from");
     }
 
     @Test

@@ -73,6 +73,16 @@ public record TestCertificate(Path certificate, Path key, X500Principal subject,
                 Extension.create(Extension.basicConstraints, true, new BasicConstraints(true)));
     }
 
+    /** A valid root with the same subject and key, in another file. */
+    TestCertificate renewed(Path file) throws Exception {
+        return new TestCertificate(file, key, subject, keys)
+                .issue(
+                        this,
+                        Instant.now(),
+                        30,
+                        Extension.create(Extension.basicConstraints, true, new BasicConstraints(true)));
+    }
+
     /** A file with the certificates of several. */
     public static Path bundle(Path file, TestCertificate... all) throws IOException {
         StringBuilder text = new StringBuilder();
