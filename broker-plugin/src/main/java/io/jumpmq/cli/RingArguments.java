@@ -46,9 +46,16 @@ final class RingArguments {
         return (int) count;
     }
 
-    static RingPlan<String> plan(RingState<String> current, List<String> weights) {
+    static RingPlan<String> plan(RingState<String> current, List<String> weights, Console console) {
+        Map<String, Integer> wanted = weights(weights);
+        Map<String, Integer> present = current.weights();
+        wanted.forEach((name, weight) -> {
+            if (weight == 0 && !present.containsKey(name)) {
+                console.complain("warning: '" + RingReport.printable(name) + "' is not on the ring; check the name");
+            }
+        });
         try {
-            return RingPlan.of(current, weights(weights));
+            return RingPlan.of(current, wanted);
         } catch (IllegalArgumentException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         }

@@ -46,12 +46,12 @@ final class RingPreviewCommand implements Callable<Integer> {
     public Integer call() {
         WantedWeights wanted = WantedWeights.of(file, arguments, weights);
         if (file != null) {
-            RingPlan<String> plan = RingArguments.plan(RingFile.read(file), wanted.weights());
+            RingPlan<String> plan = RingArguments.plan(RingFile.read(file), wanted.weights(), console);
             console.print(RingReport.planOfFile(file.toString(), plan, wanted.weights(), format));
             return JumpMqCommand.OK;
         }
         LiveRing ring = broker.ring(wanted.exchange());
-        RingPlan<String> plan = RingArguments.plan(ring.state(), wanted.weights());
+        RingPlan<String> plan = RingArguments.plan(ring.state(), wanted.weights(), console);
         RingHealth health = ring.health(plan.change());
         console.print(RingReport.preview(ring.title(), plan, ring.nodes(), health, format));
         health.warnOf(plan.change(), console);

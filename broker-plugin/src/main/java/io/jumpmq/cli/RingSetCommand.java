@@ -75,7 +75,7 @@ final class RingSetCommand implements Callable<Integer> {
         drain.check(file == null);
         WantedWeights wanted = WantedWeights.of(file, arguments, List.of());
         if (file != null) {
-            RingPlan<String> plan = RingArguments.plan(current(file), wanted.weights());
+            RingPlan<String> plan = RingArguments.plan(current(file), wanted.weights(), console);
             if (!dryRun) {
                 RingFile.write(file, plan.change().after());
             }
@@ -91,7 +91,7 @@ final class RingSetCommand implements Callable<Integer> {
             throw new RefusedException("the ring of '" + wanted.exchange() + "' is at epoch " + before.epoch()
                     + ", not " + ifEpoch + "; check it with 'jumpmq ring show' and retry");
         }
-        RingPlan<String> plan = RingArguments.plan(before, wanted.weights());
+        RingPlan<String> plan = RingArguments.plan(before, wanted.weights(), console);
         console.print(RingReport.plan(wanted.exchange(), plan, format));
         ring.health(plan.change()).warnOf(plan.change(), console);
         drain.check(ring, plan.change());

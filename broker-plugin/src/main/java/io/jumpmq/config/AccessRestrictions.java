@@ -99,7 +99,9 @@ final class AccessRestrictions {
                     backends.containsValue(AuthBackend.UNCONFIGURED)
                             ? UNCONFIGURED + ", and issuer, jwks_uri or signing_keys"
                             : "no listed backend is supported. JumpMQ has internal and oauth2. To let its own users, such"
-                                    + " as guest, log in, add " + family.key().replace("*", "N") + " = internal");
+                                    + " as guest, log in, add " + family.key().replace("*", "N") + " = internal."
+                                    + " A list in advanced.config or in Erlang arguments replaces those lines:"
+                                    + " add rabbit_auth_backend_internal to that list instead");
             return;
         }
         for (Entry entry : listed) {

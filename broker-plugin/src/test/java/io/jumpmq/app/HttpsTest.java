@@ -226,7 +226,9 @@ class HttpsTest {
                                 "certfile",
                                 "cacertfile",
                                 "certfile_expires_on",
-                                "cacertfile_expires_on");
+                                "cacertfile_expires_on",
+                                "certfile_subjects",
+                                "cacertfile_subjects");
                 assertThat(prometheus.path("node").asText()).startsWith("jumpmq@");
                 assertThat(prometheus.path("interface").asText()).isNotEmpty();
                 assertThat(prometheus.path("port").asInt()).isEqualTo(broker.prometheusPort());

@@ -78,6 +78,9 @@ class LocalAccessTest {
     void aStoppedBrokerAnswersPingButIsNotRunning() {
         assertThat(ctl("stop_app", uriOfOps + "/mq").code()).isZero();
         assertThat(ctl("ping", uri).code()).isZero();
+        assertThat(ctl("ping", uri).out())
+                .startsWith("Will ping the local node with PID "
+                        + ProcessHandle.current().pid());
         assertThat(ctl("check_running", uri).err()).contains("the broker is stopped");
     }
 

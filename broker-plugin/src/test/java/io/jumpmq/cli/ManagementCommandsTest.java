@@ -535,7 +535,8 @@ class ManagementCommandsTest {
         assertThat(failed.out())
                 .startsWith("Checking certificate expiration on node jumpmq@")
                 .contains("Interface: localhost, port: " + broker.port() + ", protocol: amqp/ssl, certfile: "
-                        + expiring.certificate() + " (20");
+                        + expiring.certificate() + " (20")
+                .contains("), subject: CN=expiring\n");
         assertThat(failed.err()).contains("Certificates expiring");
         Result asJson = run("ctl", check, "--formatter", "json");
         assertThat(asJson.code()).as("four weeks").isEqualTo(69);

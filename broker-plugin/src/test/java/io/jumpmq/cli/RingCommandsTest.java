@@ -88,6 +88,13 @@ class RingCommandsTest {
     }
 
     @Test
+    void removingAnUnknownDestinationGetsAWarning() {
+        CommandLineRun run = CommandLineRun.of("ring", "preview", "--file", ring, "typo=0", "q1=0", "q5=1");
+        assertThat(run.code()).isZero();
+        assertThat(run.err()).hasLineCount(1).contains("warning: 'typo' is not on the ring");
+    }
+
+    @Test
     void previewPredictsWhatSetThenDoes() throws IOException {
         String[] changes = {"q5=3", "q1=0"};
         JsonNode preview = Json.MAPPER.readTree(CommandLineRun.of(

@@ -97,6 +97,12 @@ class AccessRestrictionsTest {
 
         Map<String, String> arguments = Map.of("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "-rabbit auth_backends [ldap]");
         assertThatThrownBy(() -> new Settings.Builder(arguments).environment().build())
-                .hasMessageContaining("ERL_ARGS: auth_backends");
+                .hasMessageContaining("ERL_ARGS: auth_backends")
+                .hasMessageContaining("add rabbit_auth_backend_internal to that list");
+        Map<String, String> advised = Map.of(
+                "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "-rabbit auth_backends [ldap,rabbit_auth_backend_internal]");
+        assertThat(AuthBackend.ofAmqp(
+                        new Settings.Builder(advised).environment().build()))
+                .containsExactly(AuthBackend.INTERNAL);
     }
 }

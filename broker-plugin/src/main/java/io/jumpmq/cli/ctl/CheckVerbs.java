@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -161,7 +162,9 @@ final class CheckVerbs {
         StringBuilder text = new StringBuilder();
         for (JsonNode listener : listeners) {
             for (String file : List.of("certfile", "cacertfile")) {
-                for (JsonNode end : listener.path(file + "_expires_on")) {
+                JsonNode ends = listener.path(file + "_expires_on");
+                for (int i = 0; i < ends.size(); i++) {
+                    String subject = listener.path(file + "_subjects").path(i).asText();
                     text.append("Interface: ")
                             .append(listener.path("interface").asText())
                             .append(", port: ")
@@ -173,8 +176,9 @@ final class CheckVerbs {
                             .append(": ")
                             .append(listener.path(file).asText())
                             .append(" (")
-                            .append(end.asText())
-                            .append(")\n");
+                            .append(ends.path(i).asText())
+                            .append(subject.isEmpty() ? ")" : "), subject: " + TextFile.visible(subject))
+                            .append('\n');
                 }
             }
         }

@@ -24,7 +24,7 @@ final class StatusVerbs {
     }
 
     private static void ping(CtlCommand ctl, List<String> arguments) {
-        ctl.banner("Will ping " + ctl.client().base() + " ...");
+        ctl.banner("Will ping " + ctl.client().target() + " ...");
         ctl.client().get(ManagementClient.path("whoami"));
         ctl.say("Ping succeeded");
     }

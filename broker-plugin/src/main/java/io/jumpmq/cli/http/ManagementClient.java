@@ -80,6 +80,13 @@ public final class ManagementClient {
         return base;
     }
 
+    /** Names the node that requests go to, for messages. */
+    public String target() {
+        return local.get()
+                .map(login -> "the local node with PID " + login.pid())
+                .orElseGet(base::toString);
+    }
+
     /** A path below {@code /api} whose segments may hold any character. */
     public static String path(String... segments) {
         StringBuilder path = new StringBuilder("/api");

@@ -22,6 +22,8 @@ final class CertificateExpiration {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd H:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
+    private record End(String subject, String time) {}
+
     private final String node;
     private final Instant now;
     private final BigInteger seconds;
@@ -59,8 +61,8 @@ final class CertificateExpiration {
     List<Map<String, @Nullable Object>> among(List<Node.Listener> listeners) {
         List<Map<String, @Nullable Object>> found = new ArrayList<>();
         for (Node.Listener listener : listeners) {
-            List<String> own = ends(listener.certificates());
-            List<String> authorities = ends(listener.authorities());
+            List<End> own = ends(listener.certificates());
+            List<End> authorities = ends(listener.authorities());
             if (!own.isEmpty() || !authorities.isEmpty()) {
                 found.add(document(listener, own, authorities));
             }
@@ -68,7 +70,7 @@ final class CertificateExpiration {
         return found;
     }
 
-    private Map<String, @Nullable Object> document(Node.Listener listener, List<String> own, List<String> authorities) {
+    private Map<String, @Nullable Object> document(Node.Listener listener, List<End> own, List<End> authorities) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("node", node);
         map.put("protocol", listener.protocol());
@@ -76,8 +78,10 @@ final class CertificateExpiration {
         map.put("port", listener.port());
         map.put("certfile", file(listener.certificates()));
         map.put("cacertfile", file(listener.authorities()));
-        map.put("certfile_expires_on", own);
-        map.put("cacertfile_expires_on", authorities);
+        map.put("certfile_expires_on", own.stream().map(End::time).toList());
+        map.put("cacertfile_expires_on", authorities.stream().map(End::time).toList());
+        map.put("certfile_subjects", own.stream().map(End::subject).toList());
+        map.put("cacertfile_subjects", authorities.stream().map(End::subject).toList());
         return map;
     }
 
@@ -85,17 +89,18 @@ final class CertificateExpiration {
         return certificates == null ? null : certificates.file().toString();
     }
 
-    private List<String> ends(Node.@Nullable Certificates certificates) {
-        List<String> ends = new ArrayList<>();
+    private List<End> ends(Node.@Nullable Certificates certificates) {
+        List<End> ends = new ArrayList<>();
         for (X509Certificate certificate : certificates == null ? List.<X509Certificate>of() : certificates.chain()) {
+            String subject = certificate.getSubjectX500Principal().getName();
             Instant first = certificate.getNotBefore().toInstant();
             Instant last = certificate.getNotAfter().toInstant();
             if (first.isAfter(now)) {
-                ends.add("not valid before " + TIME.format(first));
+                ends.add(new End(subject, "not valid before " + TIME.format(first)));
             } else if (BigInteger.valueOf(Duration.between(now, last).toSeconds())
                             .compareTo(seconds)
                     < 0) {
-                ends.add(TIME.format(last));
+                ends.add(new End(subject, TIME.format(last)));
             }
         }
         return ends;
