@@ -104,7 +104,7 @@ public final class OperatorChannel {
             send(publisher, vhost, exchange, message, queues, user, () -> done.complete(false), (settled, outcome) -> {
                 if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
                     done.completeExceptionally(new QueueUnreachableException("a queue behind " + exchange));
-                } else if (outcome.isRefusal()) {
+                } else if (outcome == PublishOutcome.REFUSED) {
                     done.completeExceptionally(new AmqpException(ReplyCode.PRECONDITION_FAILED, whyNot(outcome)));
                 } else {
                     done.complete(true);
@@ -199,7 +199,7 @@ public final class OperatorChannel {
     }
 
     private static String whyNot(PublishOutcome outcome) {
-        return outcome.isRefusal()
+        return outcome == PublishOutcome.REFUSED
                 ? "a queue refuses it: it is full"
                 : "a queue cannot be reached, and may have it or not";
     }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -51,28 +52,41 @@ class FullDestinationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"later, 0, classic", "later, 1, quorum", "amq.fanout, 1, classic"})
-    void anOverflowIsDeadLetteredOnce(String exchange, int node, String type) {
-        declare(
-                node,
-                "full",
-                Map.of(
-                        "x-queue-type",
-                        type,
-                        "x-max-length",
-                        1,
-                        "x-overflow",
-                        "reject-publish-dlx",
-                        "x-dead-letter-exchange",
-                        "",
-                        "x-dead-letter-routing-key",
-                        "other"));
+    @CsvSource({
+        "later, 0, classic, amq.direct, other",
+        "later, 1, quorum, amq.direct, closed",
+        "later, 1, classic, missing, other",
+        "amq.fanout, 1, classic, amq.direct, other",
+        "amq.fanout, 0, quorum, amq.direct, unbound"
+    })
+    void aRetriedMessageWaitsInsteadOfBeingDeadLettered(
+            String exchange, int node, String type, String deadLetterExchange, String deadLetterKey) {
+        declare(0, "closed", Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+        declareFull(node, type, deadLetterExchange, deadLetterKey);
 
-        publish(exchange, "full", 4);
+        publish(exchange, "full", 3);
+
+        for (int waiting = 2; waiting >= 0; waiting--) {
+            assertThat(figures(node, "full").ready()).isOne();
+            assertThat(pending()).isEqualTo(waiting);
+            client.send(CHANNEL, new Method.QueuePurge("full", false));
+            cluster.run(2_000);
+        }
+        assertThat(figures(node, "full").ready()).isZero();
+        assertThat(figures(0, "other").ready()).isZero();
+    }
+
+    @Test
+    void anAtMostOnceDeadLetterIsDeadLetteredAgain() {
+        declareFull(1, "classic", "", "other");
+        declare(
+                0,
+                "once",
+                Map.of("x-message-ttl", 1, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", "full"));
+
+        publish("", "once", 4);
 
         assertThat(figures(0, "other").ready()).isEqualTo(3);
-        assertThat(figures(node, "full").ready()).isOne();
-        assertThat(pending()).isZero();
     }
 
     @ParameterizedTest
@@ -99,6 +113,23 @@ class FullDestinationTest {
         there.send(CHANNEL, new Method.QueueDeclare(queue, false, true, false, false, false, FieldTable.of(arguments)));
         there.send(CHANNEL, new Method.QueueBind(queue, "amq.direct", queue, false, FieldTable.EMPTY));
         cluster.run(1_000);
+    }
+
+    private void declareFull(int node, String type, String deadLetterExchange, String deadLetterKey) {
+        declare(
+                node,
+                "full",
+                Map.of(
+                        "x-queue-type",
+                        type,
+                        "x-max-length",
+                        1,
+                        "x-overflow",
+                        "reject-publish-dlx",
+                        "x-dead-letter-exchange",
+                        deadLetterExchange,
+                        "x-dead-letter-routing-key",
+                        deadLetterKey));
     }
 
     private void publish(String exchange, String key, int count) {

@@ -97,6 +97,17 @@ class IgnoredSettingsTest {
     }
 
     @Test
+    void theHigherOfTwoLimitsIsNotReported() {
+        put("policies", name, "{'pattern': '^" + name + "$', 'definition': {'max-length': 10}}")
+                .expect(201);
+        put("queues", name, "{'durable': true, 'arguments': {'x-max-length': 5}}")
+                .expect(201);
+
+        assertThat(get("queues").has("ignored_settings")).isFalse();
+        assertThat(get("queues").path("effective_policy_definition")).hasToString("{\"max-length\":10}");
+    }
+
+    @Test
     void aPolicyReportsKeysThatFitNoneOfItsObjects() {
         put("policies", name, "{'pattern': '^none$', 'apply-to': 'exchanges', 'definition': {'expires': 9}}")
                 .expect(201);

@@ -3,7 +3,6 @@ package io.jumpmq.broker.queue;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes a queue's dead messages to its dead-letter exchange, as far as it has credit. The others wait in a {@link PagedSequence},
@@ -73,11 +72,9 @@ final class DeadLettering {
     }
 
     /** Takes a message that the full queue has refused. It lies among ready messages in the log, so its death is always recorded. */
-    void refused(QueueEntry entry, @Nullable PublishTicket ticket) {
+    void refused(QueueEntry entry) {
         if (hasExchange) {
-            storage.store(entry, ticket == null ? null : new Overflowed(ticket));
-        } else if (ticket != null) {
-            ticket.refused();
+            storage.store(entry, null);
         }
         die(entry, DeathReason.MAXLEN, true);
     }
@@ -157,23 +154,5 @@ final class DeadLettering {
     /** Removes all messages; see {@link PagedSequence#clear}. */
     void clear(Consumer<QueueEntry> held) {
         waiting.clear(held);
-    }
-
-    /** Delays a refusal until the message is stored, because a forwarding queue then deletes its own copy. */
-    private record Overflowed(PublishTicket ticket) implements PublishTicket {
-        @Override
-        public void accepted() {
-            ticket.deadLettered();
-        }
-
-        @Override
-        public void refused() {
-            ticket.refused();
-        }
-
-        @Override
-        public void abandoned() {
-            ticket.abandoned();
-        }
     }
 }

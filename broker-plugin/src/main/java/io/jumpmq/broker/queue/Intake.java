@@ -89,11 +89,12 @@ final class Intake {
 
     private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {
         counters.refused++;
-        if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX) {
-            deadLetters.refused(newEntry(message, null, nowMillis), ticket); // A stamp would say that it was taken.
+        if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX && (ticket == null || !ticket.retriesRefusal())) {
+            deadLetters.refused(newEntry(message, null, nowMillis)); // A stamp would say that it was taken.
         } else if (ticket == null) {
             output.dropped(DeathReason.MAXLEN);
-        } else {
+        }
+        if (ticket != null) {
             ticket.refused();
         }
     }

@@ -18,8 +18,6 @@ public final class Publication implements Sized {
 
     private static final Receiver<Publication> ACCEPTED = publication -> publication.answered(PublishOutcome.ACCEPTED);
     private static final Receiver<Publication> DELETED = publication -> publication.answered(PublishOutcome.DELETED);
-    private static final Receiver<Publication> DEAD_LETTERED =
-            publication -> publication.answered(PublishOutcome.DEAD_LETTERED);
     private static final Receiver<Publication> REFUSED = publication -> publication.answered(PublishOutcome.REFUSED);
     private static final Receiver<Publication> UNREACHABLE =
             publication -> publication.answered(PublishOutcome.UNREACHABLE);
@@ -29,6 +27,7 @@ public final class Publication implements Sized {
     private final Message message;
     private final long sequenceNumber;
     private final int unconfirmed;
+    private final boolean retriesRefusal;
     private final Loop publisherLoop;
     private final Settlement settlement;
     private int open;
@@ -52,7 +51,20 @@ public final class Publication implements Sized {
             int queues,
             Loop publisherLoop,
             Settlement settlement) {
+        this(message, sequenceNumber, unconfirmed, false, queues, publisherLoop, settlement);
+    }
+
+    /** A publication whose sender may {@linkplain #retriesRefusal retry a refusal}. */
+    public Publication(
+            Message message,
+            long sequenceNumber,
+            int unconfirmed,
+            boolean retriesRefusal,
+            int queues,
+            Loop publisherLoop,
+            Settlement settlement) {
         this.message = message;
+        this.retriesRefusal = retriesRefusal;
         this.unconfirmed = unconfirmed;
         this.sequenceNumber = sequenceNumber;
         this.open = queues;
@@ -81,6 +93,11 @@ public final class Publication implements Sized {
         return unconfirmed;
     }
 
+    /** Whether the sender keeps a refused message and sends it again. A full queue then must not dead-letter it. */
+    public boolean retriesRefusal() {
+        return retriesRefusal;
+    }
+
     /** Whether at least one queue has accepted the message. */
     public boolean isInSomeQueue() {
         return isInSomeQueue;
@@ -91,7 +108,6 @@ public final class Publication implements Sized {
         Receiver<Publication> answer = switch (outcome) {
             case ACCEPTED -> ACCEPTED;
             case DELETED -> DELETED;
-            case DEAD_LETTERED -> DEAD_LETTERED;
             case REFUSED -> REFUSED;
             case UNREACHABLE -> UNREACHABLE;
             case STALE -> STALE;

@@ -11,8 +11,6 @@ public enum PublishOutcome {
     ACCEPTED,
     /** A queue was deleted after the message was routed to it, and does not have the message. */
     DELETED,
-    /** A full queue has refused the message and dead-letters it. Sending it again would make a second copy. */
-    DEAD_LETTERED,
     /** A queue is full and refuses new messages. */
     REFUSED,
     /** A queue cannot be reached, and does not have the message. */
@@ -23,15 +21,10 @@ public enum PublishOutcome {
     /** The link to a queue was lost before it answered: nobody can tell whether it has the message. */
     UNKNOWN;
 
-    /** Whether a queue was full. */
-    public boolean isRefusal() {
-        return this == REFUSED || this == DEAD_LETTERED;
-    }
-
     /** How the message is counted if its publisher does not learn of this outcome; null: it was not dropped. */
     public @Nullable DropReason dropReason() {
         return switch (this) {
-            case ACCEPTED, DEAD_LETTERED -> null;
+            case ACCEPTED -> null;
             case UNROUTABLE -> DropReason.UNROUTABLE;
             case DELETED -> DropReason.QUEUE_DELETED;
             case REFUSED -> DropReason.MAXLEN;

@@ -10,17 +10,17 @@ public interface PublishTicket {
     /** The queue is full and refuses new messages. */
     void refused();
 
-    /** The queue has refused the message, and holds it safely for its dead-letter exchange. */
-    default void deadLettered() {
-        refused();
-    }
-
     /** The queue stopped leading before the message was safe. Its successor may or may not have it. */
     void abandoned();
 
     /** {@link Publication#unconfirmed}. */
     default int unconfirmed() {
         return 0;
+    }
+
+    /** {@link Publication#retriesRefusal}. */
+    default boolean retriesRefusal() {
+        return false;
     }
 
     /** Says that it is accepted, if somebody wants to know. */

@@ -33,6 +33,11 @@ final class Forwarder {
          * @param queue null if the message has no route
          */
         boolean retries(PublishOutcome outcome, @Nullable QueueRecord queue);
+
+        /** {@link Publication#retriesRefusal}. */
+        default boolean retriesRefusal() {
+            return true;
+        }
     }
 
     private record QueueTarget(Forwarder forwarder, QueueRecord queue, Failures failures) implements Target {
@@ -45,7 +50,10 @@ final class Forwarder {
         public void send(Message message, Answer answer) {
             forwarder.unanswered++;
             forwarder.sendTo(
-                    queue.port(), message, (sent, outcome) -> forwarder.answer(answer, outcome, queue, failures));
+                    queue.port(),
+                    message,
+                    failures.retriesRefusal(),
+                    (sent, outcome) -> forwarder.answer(answer, outcome, queue, failures));
         }
     }
 
@@ -118,7 +126,7 @@ final class Forwarder {
                 home,
                 () -> {
                     Result result = switch (outcome) {
-                        case ACCEPTED, DEAD_LETTERED -> Result.DONE;
+                        case ACCEPTED -> Result.DONE;
                         case DELETED -> Result.DELETED;
                         case UNROUTABLE, REFUSED, UNREACHABLE, STALE, UNKNOWN ->
                             failures.retries(outcome, queue) ? Result.FAILED : Result.DONE;
@@ -143,7 +151,7 @@ final class Forwarder {
         }
     }
 
-    private void sendTo(QueuePort target, Message message, Publication.Settlement settlement) {
+    private void sendTo(QueuePort target, Message message, boolean retriesRefusal, Publication.Settlement settlement) {
         if (context.backpressure().congestionAt(target) != null) {
             lastTarget = target;
             aheadBytes += message.footprint();
@@ -152,7 +160,7 @@ final class Forwarder {
         }
         long bytes = (target.isHere() ? 1L : 2L) * message.footprint(); // A link has an encoded copy.
         hold(bytes);
-        target.publish(home, new Publication(message, 0, 1, home, (publication, outcome) -> {
+        target.publish(home, new Publication(message, 0, 0, retriesRefusal, 1, home, (publication, outcome) -> {
             hold(-bytes);
             settlement.settled(publication, outcome);
         }));

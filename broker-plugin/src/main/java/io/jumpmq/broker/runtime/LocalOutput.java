@@ -107,6 +107,11 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     }
 
     @Override
+    public boolean retriesRefusal() {
+        return core.settings().deadLettersAtLeastOnce();
+    }
+
+    @Override
     public void forwarded() {
         if (core.settings().deadLettersAtLeastOnce()) {
             context.counters().deaths(loop).confirmed();

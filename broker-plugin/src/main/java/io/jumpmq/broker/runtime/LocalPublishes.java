@@ -123,11 +123,6 @@ final class LocalPublishes {
         }
 
         @Override
-        public void deadLettered() {
-            publication.answer(loop, PublishOutcome.DEAD_LETTERED);
-        }
-
-        @Override
         public void abandoned() {
             publication.answer(loop, PublishOutcome.UNKNOWN);
         }
@@ -135,6 +130,11 @@ final class LocalPublishes {
         @Override
         public int unconfirmed() {
             return publication.unconfirmed();
+        }
+
+        @Override
+        public boolean retriesRefusal() {
+            return publication.retriesRefusal();
         }
     }
 }

@@ -109,7 +109,13 @@ final class Publishes {
         }
         Publication client = publish.publication;
         Publication sent = new Publication(
-                publish.message, number, client == null ? kept.size() : client.unconfirmed(), 1, owner.loop, answers);
+                publish.message,
+                number,
+                client == null ? kept.size() : client.unconfirmed(),
+                client != null && client.retriesRefusal(),
+                1,
+                owner.loop,
+                answers);
         leader.port.publish(
                 owner.loop, new NumberedPublish(owner.origin.origin.id(), number, publish.attempts > 0, sent));
         publish.attempts++;

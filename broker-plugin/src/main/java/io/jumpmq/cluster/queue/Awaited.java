@@ -9,7 +9,14 @@ import io.jumpmq.broker.queue.Publication;
 final class Awaited {
     static final int NOT = 0;
 
+    /** See {@link Publication#retriesRefusal}. Older versions read it as a publish with many unconfirmed. */
+    static final int RETRIES_REFUSAL = 255;
+
     private Awaited() {}
+
+    static int of(Publication publication) {
+        return publication.retriesRefusal() ? RETRIES_REFUSAL : of(publication.unconfirmed());
+    }
 
     static int of(int unconfirmed) {
         return 1 + Integer.SIZE - Integer.numberOfLeadingZeros(unconfirmed);
@@ -17,6 +24,6 @@ final class Awaited {
 
     /** Rounded down to a power of two. */
     static int unconfirmed(int awaited) {
-        return awaited <= 1 ? 0 : 1 << (Math.min(awaited, Integer.SIZE) - 2);
+        return awaited <= 1 || awaited == RETRIES_REFUSAL ? 0 : 1 << (Math.min(awaited, Integer.SIZE) - 2);
     }
 }

@@ -402,7 +402,6 @@ final class HomeLane implements LaneHandler {
     public boolean extended(int extension, ByteBuf content) {
         switch (extension) {
             case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
-            case Numbers.DEAD_LETTERED -> publishes.settled(content.readLong(), PublishOutcome.DEAD_LETTERED);
             case Numbers.HELLO -> onHello(content.readInt());
             case Numbers.RESUMPTION_REQUEST -> home.resumptionRequested(loop, content.readLong());
             default -> {

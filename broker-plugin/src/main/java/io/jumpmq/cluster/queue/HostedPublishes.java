@@ -88,13 +88,18 @@ final class HostedPublishes implements ConfirmWindow.Output {
         int start = in.readerIndex();
         long number = in.readLong();
         boolean resent = in.readBoolean();
-        int unconfirmed = Awaited.unconfirmed(in.readUnsignedByte());
-        Publication publication = new Publication(reader.read(in), nextNumber(), unconfirmed, 1, loop, settlement);
+        int awaited = in.readUnsignedByte();
+        Publication publication = publication(reader.read(in), nextNumber(), awaited);
         count(id, leader, in.readerIndex() - start);
         // Only the leader knows whether an earlier attempt arrived; if so, a refusal would put a copy in another queue.
         boolean isStale = routes.refuses(id, leader, publication.message());
         leader.publish(loop, new NumberedPublish(origin, number, resent, isStale, publication));
         outbox.wake();
+    }
+
+    private Publication publication(Message message, long number, int awaited) {
+        boolean retriesRefusal = awaited == Awaited.RETRIES_REFUSAL;
+        return new Publication(message, number, Awaited.unconfirmed(awaited), retriesRefusal, 1, loop, settlement);
     }
 
     private void count(long id, QueuePort queue, int bytes) {
@@ -107,8 +112,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
     private void publish(long id, QueuePort queue, Message message, int awaited, long number, int bytes) {
         count(id, queue, bytes);
         if (awaited != Awaited.NOT) {
-            Publication publication =
-                    new Publication(message, number, Awaited.unconfirmed(awaited), 1, loop, settlement);
+            Publication publication = publication(message, number, awaited);
             if (routes.refuses(id, queue, message)) {
                 onSettled(publication, PublishOutcome.STALE);
             } else {
@@ -231,11 +235,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
 
     @Override
     public void nack(long number) {
-        PublishOutcome outcome = Objects.requireNonNull(failures.remove(number));
-        if (outcome == PublishOutcome.DEAD_LETTERED) {
-            outbox.extend(Numbers.DEAD_LETTERED, Unpooled.copyLong(number));
-        }
-        tell(number, outcome.isRefusal() ? PublishOutcome.REFUSED : outcome);
+        tell(number, Objects.requireNonNull(failures.remove(number)));
     }
 
     private void tell(long number, PublishOutcome outcome) {

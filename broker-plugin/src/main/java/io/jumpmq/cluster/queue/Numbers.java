@@ -29,9 +29,6 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /** An extension from the home: the leader of the queue with this id waits for an {@link Order#RESUME}. */
     static final int RESUMPTION_REQUEST = 3;
 
-    /** An extension from the home: the number of a publish that was dead-lettered. A refusal follows for old peers. */
-    static final int DEAD_LETTERED = 4;
-
     /**
      * Version 2 adds {@link Order#INTERRUPT}, {@link Order#DELETE} and {@link Settlement#DEFER}; version 3 adds {@link Order#RESUME} and
      * the orders up to {@link Order#AWAIT_CAPACITY}; version 4 adds {@link Order#SET_PREFETCH} and

@@ -57,7 +57,7 @@ final class SentPublishes {
     /** @param publication null: its publisher wants no answer */
     void write(ByteBuf out, RemoteQueue queue, Message message, @Nullable Publication publication) {
         int start = out.writerIndex();
-        out.writeByte(publication == null ? Awaited.NOT : Awaited.of(publication.unconfirmed()));
+        out.writeByte(publication == null ? Awaited.NOT : Awaited.of(publication));
         writer.write(out, message);
         count(out.writerIndex() - start);
         if (publication == null) {
@@ -71,7 +71,7 @@ final class SentPublishes {
         Publication publication = publish.publication();
         int start = out.writerIndex();
         out.writeLong(publish.number()).writeBoolean(publish.resent());
-        out.writeByte(Awaited.of(publication.unconfirmed()));
+        out.writeByte(Awaited.of(publication));
         writer.write(out, publication.message());
         count(out.writerIndex() - start);
         open.add(new Sent(queue, publication, loop.nowMillis(), true));

@@ -133,7 +133,7 @@ final class TransactionMode implements ChannelMode {
         void note(PublishOutcome outcome) {
             connection.onPublished(outcome);
             failed |= outcome != PublishOutcome.ACCEPTED;
-            isLost |= outcome != PublishOutcome.ACCEPTED && !outcome.isRefusal();
+            isLost |= outcome != PublishOutcome.ACCEPTED && outcome != PublishOutcome.REFUSED;
         }
 
         private void giveUp() {

@@ -374,7 +374,7 @@ final class PublishingLink implements LinkMachine {
         counters.confirmed(outcome == PublishOutcome.ACCEPTED ? 1 : 0);
         switch (outcome) {
             case ACCEPTED -> settle(delivery, Accepted.getInstance());
-            case REFUSED, DEAD_LETTERED -> reject(delivery, FULL);
+            case REFUSED -> reject(delivery, FULL);
             case UNKNOWN -> reject(delivery, HOME_LOST);
             case UNROUTABLE, UNREACHABLE, DELETED, STALE -> settle(delivery, Released.getInstance());
         }

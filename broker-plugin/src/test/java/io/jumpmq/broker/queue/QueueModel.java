@@ -35,7 +35,6 @@ final class QueueModel implements QueueSubject {
         Place place = Place.GONE;
         boolean stored;
         boolean awaitsLog;
-        String answer = " accepted";
         int returns;
 
         @Nullable Client holder;
@@ -182,20 +181,18 @@ final class QueueModel implements QueueSubject {
         item.place = Place.GONE;
         if (tooMuch && settings.overflow() != Overflow.DROP_HEAD) {
             refused++;
-            boolean dies = settings.overflow() == Overflow.REJECT_PUBLISH_DLX;
-            item.answer = " refused";
-            if (dies && settings.deadLetterExchange() != null) {
-                store(item, mail);
-            } else {
-                events.add(id + item.answer);
-            }
-            if (item.stored) {
-                events.add("died " + id);
-            }
-            if (dies) {
+            if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX) {
                 positions++;
+                if (settings.deadLetterExchange() != null
+                        && settings.durable()
+                        && (settings.quorum() || mail.persistent())) {
+                    item.stored = true;
+                    events.add("append " + item + "@" + item.position);
+                    events.add("died " + id);
+                }
                 die(item, DeathReason.MAXLEN);
             }
+            events.add(id + " refused");
             return;
         }
         positions++;
@@ -227,7 +224,7 @@ final class QueueModel implements QueueSubject {
         if (persistent && item.position % 4 != 0) {
             item.awaitsLog = true;
         } else {
-            events.add(item.id + item.answer);
+            events.add(item.id + " accepted");
         }
     }
 
@@ -236,7 +233,7 @@ final class QueueModel implements QueueSubject {
         for (Item item : items.values()) {
             if (item.awaitsLog && item.position <= position) {
                 item.awaitsLog = false;
-                events.add(item.id + item.answer);
+                events.add(item.id + " accepted");
             }
         }
     }
@@ -338,7 +335,7 @@ final class QueueModel implements QueueSubject {
         }
         if (item.awaitsLog) {
             item.awaitsLog = false;
-            events.add(item.id + item.answer);
+            events.add(item.id + " accepted");
         }
     }
 

@@ -2,9 +2,7 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -112,18 +110,5 @@ class WaitingDeadLettersTest {
         test.output.hasMemory = true;
         test.pass(0);
         requireSentInOrder(test, 3, "expired");
-    }
-
-    @Test
-    void aDeadLetteredRefusalIsAnsweredOnlyOnceItIsStored() {
-        Rules rules = Rules.plain().quorum().maxLength(0).overflow(QueueSettings.Overflow.REJECT_PUBLISH_DLX);
-        QueueUnderTest test = new QueueUnderTest(rules.deadLettering(), new SlowLog());
-        List<String> answers = new ArrayList<>();
-
-        test.queue.publish(Letter.of("a").message(), new RecordingTicket("", answers), test.now);
-        assertThat(answers).isEmpty();
-
-        test.queue.durable(0);
-        assertThat(answers).containsExactly("refused");
     }
 }
