@@ -774,7 +774,7 @@
                     <include>io/jumpmq/conformance/*Test.java</include>
                     <include>io/jumpmq/management/DefinitionsTest.java</include>
                     <include>io/jumpmq/management/FieldsTest.java</include>
-                    <include>io/jumpmq/management/ManagementApiTest.java</include>
+                    <include>io/jumpmq/management/ManagementApi*Test.java</include>
                     <include>io/jumpmq/management/RabbitMqAdminIT.java</include>
                   </includes>
                   <systemPropertyVariables>

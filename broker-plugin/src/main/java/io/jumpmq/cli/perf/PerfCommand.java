@@ -1,7 +1,5 @@
 package io.jumpmq.cli.perf;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.cli.Console;
 import io.jumpmq.cli.JumpMqCommand;
@@ -18,12 +16,11 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code jumpmq perf}: loads a broker and tells what it does. The options follow RabbitMQ's PerfTest. */
+/** {@code jumpmq perf}: generates load on a broker and measures it. The options follow RabbitMQ's PerfTest. */
 @Command(
         name = "perf",
         description = {
@@ -47,7 +44,6 @@ public final class PerfCommand implements Callable<Integer> {
     private static final int DRAIN_STEP_MILLIS = 300;
     private static final int TOTALS_MILLIS = 5_000;
     private static final String HASH = "x-consistent-hash";
-    private static final double[] PERCENTILES = {50, 75, 95, 99, 99.9};
 
     private final Console console;
 
@@ -212,11 +208,6 @@ public final class PerfCommand implements Callable<Integer> {
         this.console = console;
     }
 
-    private void print(String line) {
-        console.print(line + "\n");
-        console.flush();
-    }
-
     @Override
     public Integer call() throws InterruptedException {
         Target target;
@@ -323,7 +314,7 @@ public final class PerfCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** Upon Ctrl-C: the process ends when this returns, so it waits for the totals. */
+    /** The shutdown hook. The process exits when it returns, so it waits until the totals are printed. */
     private static void stop(Run run, CompletableFuture<Boolean> reported) {
         run.end();
         reported.completeOnTimeout(false, TOTALS_MILLIS, TimeUnit.MILLISECONDS).join();
@@ -414,9 +405,8 @@ public final class PerfCommand implements Callable<Integer> {
         return value.equals("true") || value.equals("false") ? (Object) Boolean.valueOf(value) : value;
     }
 
-    // What is told.
-
     private void report(Run run, Meter meter) throws InterruptedException {
+        PerfReport report = new PerfReport(console, format.equals("json"), confirms > 0, consumers > 0);
         long start = System.nanoTime();
         long until = seconds == 0 ? Long.MAX_VALUE : start + TimeUnit.SECONDS.toNanos(seconds);
         Sample before = new Sample(start, 0, 0, 0, 0, 0);
@@ -425,17 +415,17 @@ public final class PerfCommand implements Callable<Integer> {
             long left = (until - System.nanoTime()) / 1_000_000;
             over = run.await(Math.max(1, Math.min(INTERVAL_MILLIS, left))) || System.nanoTime() >= until;
             Sample now = Sample.of(meter);
-            if (!over || now.nanos - before.nanos > TimeUnit.MILLISECONDS.toNanos(INTERVAL_MILLIS / 2)) {
-                tell(before, now, start, meter);
+            if (!over || now.nanos() - before.nanos() > TimeUnit.MILLISECONDS.toNanos(INTERVAL_MILLIS / 2)) {
+                report.printInterval(before, now, start, meter);
                 before = now;
             }
         }
         Sample end = drained(Sample.of(meter), meter, run);
         run.end();
-        summarize(end, start, meter);
+        report.printTotals(end, start, meter);
     }
 
-    /** After the last publisher: what is under way still counts, as long as something comes. */
+    /** After the last publisher has finished, counts in-flight messages until deliveries stop. */
     private Sample drained(Sample end, Meter meter, Run run) throws InterruptedException {
         if (publisherMessages == 0 || consumers == 0 || consumerMessages > 0 || run.failure() != null) {
             return end;
@@ -444,138 +434,11 @@ public final class PerfCommand implements Callable<Integer> {
         for (int waited = 0; waited < DRAIN_MILLIS; waited += DRAIN_STEP_MILLIS) {
             TimeUnit.MILLISECONDS.sleep(DRAIN_STEP_MILLIS);
             Sample now = Sample.of(meter);
-            if (now.received == before.received) {
+            if (now.received() == before.received()) {
                 return before;
             }
             before = now;
         }
         return before;
-    }
-
-    private record Sample(long nanos, long sent, long received, long confirmed, long refused, long returned) {
-        static Sample of(Meter meter) {
-            return new Sample(
-                    System.nanoTime(),
-                    meter.sent.sum(),
-                    meter.received.sum(),
-                    meter.confirmed.sum(),
-                    meter.refused.sum(),
-                    meter.returned.sum());
-        }
-    }
-
-    private void tell(Sample before, Sample now, long start, Meter meter) {
-        Histogram latency = meter.latencies();
-        Histogram confirm = meter.confirmLatencies();
-        if (format.equals("json")) {
-            return;
-        }
-        double span = (now.nanos - before.nanos) / 1e9;
-        StringBuilder line = new StringBuilder(String.format(
-                Locale.ROOT,
-                "time %5.1f s, sent: %,.0f msg/s",
-                (now.nanos - start) / 1e9,
-                (now.sent - before.sent) / span));
-        if (confirms > 0) {
-            line.append(
-                    String.format(Locale.ROOT, ", confirmed: %,.0f msg/s", (now.confirmed - before.confirmed) / span));
-        }
-        if (now.refused > before.refused) {
-            line.append(String.format(Locale.ROOT, ", nacked: %,.0f msg/s", (now.refused - before.refused) / span));
-        }
-        if (now.returned > before.returned) {
-            line.append(String.format(Locale.ROOT, ", returned: %,.0f msg/s", (now.returned - before.returned) / span));
-        }
-        if (consumers > 0) {
-            line.append(String.format(Locale.ROOT, ", received: %,.0f msg/s", (now.received - before.received) / span));
-        }
-        line.append(times(", latency", latency)).append(times(", confirm latency", confirm));
-        print(line.toString());
-    }
-
-    private static String times(String title, Histogram histogram) {
-        return histogram.getTotalCount() == 0
-                ? ""
-                : String.format(
-                        Locale.ROOT,
-                        "%s min/median/75th/95th/99th: %,d/%,d/%,d/%,d/%,d µs",
-                        title,
-                        histogram.getMinValue(),
-                        histogram.getValueAtPercentile(50),
-                        histogram.getValueAtPercentile(75),
-                        histogram.getValueAtPercentile(95),
-                        histogram.getValueAtPercentile(99));
-    }
-
-    private void summarize(Sample end, long start, Meter meter) {
-        meter.latencies();
-        meter.confirmLatencies();
-        double span = (end.nanos - start) / 1e9;
-        if (format.equals("json")) {
-            print(json(end, span, meter));
-        } else {
-            print(String.format(
-                    Locale.ROOT,
-                    "total %.1f s, sent %,d (%,.0f msg/s), received %,d (%,.0f msg/s)%s%s%s",
-                    span,
-                    end.sent,
-                    end.sent / span,
-                    end.received,
-                    end.received / span,
-                    confirms > 0 ? String.format(Locale.ROOT, ", confirmed %,d", end.confirmed) : "",
-                    end.refused > 0 ? String.format(Locale.ROOT, ", nacked %,d", end.refused) : "",
-                    end.returned > 0 ? String.format(Locale.ROOT, ", returned %,d", end.returned) : ""));
-            percentiles("latency", meter.latencyInAll());
-            percentiles("confirm latency", meter.confirmsInAll());
-        }
-    }
-
-    private void percentiles(String title, Histogram histogram) {
-        if (histogram.getTotalCount() == 0) {
-            return;
-        }
-        StringBuilder line =
-                new StringBuilder(title).append(String.format(Locale.ROOT, " min %,d", histogram.getMinValue()));
-        for (double percentile : PERCENTILES) {
-            line.append(String.format(
-                    Locale.ROOT,
-                    ", %s%% %,d",
-                    String.valueOf(percentile).replace(".0", ""),
-                    histogram.getValueAtPercentile(percentile)));
-        }
-        print(line.append(String.format(Locale.ROOT, ", max %,d µs", histogram.getMaxValue()))
-                .toString());
-    }
-
-    private static String json(Sample end, double span, Meter meter) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("seconds", span);
-        json.put("sent", end.sent);
-        json.put("received", end.received);
-        json.put("confirmed", end.confirmed);
-        json.put("nacked", end.refused);
-        json.put("returned", end.returned);
-        json.put("send_rate", end.sent / span);
-        json.put("receive_rate", end.received / span);
-        json.put("latency_us", times(meter.latencyInAll()));
-        json.put("confirm_latency_us", times(meter.confirmsInAll()));
-        try {
-            return new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(json);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException(e);
-        }
-    }
-
-    private static Map<String, Object> times(Histogram histogram) {
-        Map<String, Object> times = new LinkedHashMap<>();
-        if (histogram.getTotalCount() > 0) {
-            times.put("min", histogram.getMinValue());
-            for (double percentile : PERCENTILES) {
-                times.put(
-                        "p" + String.valueOf(percentile).replace(".0", ""), histogram.getValueAtPercentile(percentile));
-            }
-            times.put("max", histogram.getMaxValue());
-        }
-        return times;
     }
 }

@@ -1,7 +1,7 @@
 package io.jumpmq.session.amqp10;
 
-import static io.jumpmq.session.amqp10.Amqp10FormatTest.read;
-import static io.jumpmq.session.amqp10.Amqp10FormatTest.sent;
+import static io.jumpmq.session.amqp10.TestMessages.read;
+import static io.jumpmq.session.amqp10.TestMessages.sent;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
