@@ -55,6 +55,7 @@ class FullDestinationTest {
     @CsvSource({
         "later, 0, classic, amq.direct, other",
         "later, 1, quorum, amq.direct, closed",
+        "later, 1, quorum, amq.direct, other",
         "later, 1, classic, missing, other",
         "amq.fanout, 1, classic, amq.direct, other",
         "amq.fanout, 0, quorum, amq.direct, unbound"
