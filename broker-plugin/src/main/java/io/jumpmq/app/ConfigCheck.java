@@ -1,5 +1,9 @@
 package io.jumpmq.app;
 
+import io.jumpmq.app.cluster.ClusterSettings;
+import io.jumpmq.app.cluster.SecretFile;
+import io.jumpmq.app.logging.LogSettings;
+import io.jumpmq.app.startup.NodeName;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.ConfigException;
 import io.jumpmq.config.Options;

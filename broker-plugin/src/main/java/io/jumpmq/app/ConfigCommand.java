@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.jumpmq.app.startup.StartReport;
 import io.jumpmq.cli.Console;
 import io.jumpmq.cli.JumpMqCommand;
 import io.jumpmq.config.SampleFile;

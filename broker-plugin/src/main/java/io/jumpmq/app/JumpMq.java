@@ -1,5 +1,10 @@
 package io.jumpmq.app;
 
+import io.jumpmq.app.cluster.ClusterSettings;
+import io.jumpmq.app.cluster.ContactProbe;
+import io.jumpmq.app.cluster.Holdings;
+import io.jumpmq.app.logging.LogSettings;
+import io.jumpmq.app.startup.NodeName;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;

@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.app.startup.TlsLoader;
 import io.jumpmq.config.Address;
 import io.jumpmq.config.HttpOptions;
 import io.jumpmq.config.Option;

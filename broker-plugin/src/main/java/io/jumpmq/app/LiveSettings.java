@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.app.logging.LogSettings;
 import io.jumpmq.config.Option;
 import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;

@@ -1,6 +1,7 @@
 package io.jumpmq.app;
 
 import ch.qos.logback.classic.Level;
+import io.jumpmq.app.logging.ConsoleLog;
 import io.jumpmq.cli.Console;
 import io.jumpmq.cli.DemoCommand;
 import io.jumpmq.cli.JumpMqCommand;

@@ -2,6 +2,7 @@ package io.jumpmq.app;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.app.startup.NodeName;
 import io.jumpmq.cli.Console;
 import io.jumpmq.cli.RouterListCommand;
 import io.jumpmq.config.ClusterOptions;

@@ -1,6 +1,13 @@
 package io.jumpmq.app;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.jumpmq.app.cluster.ClusterSettings;
+import io.jumpmq.app.cluster.ExcludedException;
+import io.jumpmq.app.cluster.Resolver;
+import io.jumpmq.app.logging.LogSettings;
+import io.jumpmq.app.logging.RecentLog;
+import io.jumpmq.app.plugins.Plugins;
+import io.jumpmq.app.startup.NodeName;
 import io.jumpmq.cli.http.LocalLoginFiles;
 import io.jumpmq.config.ConfigException;
 import io.jumpmq.config.Options;

@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.app.cluster.Membership;
 import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.session.ChannelInfo;

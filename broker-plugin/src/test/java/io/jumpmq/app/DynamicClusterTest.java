@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.jumpmq.app.cluster.ClusterSettings;
+import io.jumpmq.app.cluster.Hosts;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Settings;

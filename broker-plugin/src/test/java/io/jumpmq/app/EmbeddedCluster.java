@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.jumpmq.app.cluster.ClusterSettings;
 import io.jumpmq.config.Settings;
 import java.io.IOException;
 import java.net.URI;

@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.app.cluster.ClusterSettings;
 import io.jumpmq.config.Settings;
 import java.nio.file.Path;
 import java.util.Map;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.app.cluster.Hosts;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.config.Settings;
 import io.jumpmq.management.node.Node;

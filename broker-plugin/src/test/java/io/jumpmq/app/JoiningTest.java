@@ -3,6 +3,7 @@ package io.jumpmq.app;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.app.cluster.ClusterSettings;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Settings;

@@ -22,6 +22,7 @@ import com.rabbitmq.qpid.protonj2.client.ReceiverOptions;
 import com.rabbitmq.qpid.protonj2.client.Sender;
 import com.rabbitmq.qpid.protonj2.client.SenderOptions;
 import com.rabbitmq.qpid.protonj2.types.Binary;
+import io.jumpmq.app.cluster.ClusterSettings;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.config.Settings;
 import io.jumpmq.management.Api;

@@ -3,6 +3,7 @@ package io.jumpmq.app;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.app.cluster.ClusterSettings;
 import io.jumpmq.config.Settings;
 import io.jumpmq.transport.TlsProbe;
 import io.netty.buffer.ByteBuf;

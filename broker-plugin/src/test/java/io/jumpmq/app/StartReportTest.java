@@ -2,6 +2,7 @@ package io.jumpmq.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.app.startup.StartReport;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -2,7 +2,7 @@ package io.jumpmq.cluster.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.app.ClusterSockets;
+import io.jumpmq.app.cluster.ClusterSockets;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;

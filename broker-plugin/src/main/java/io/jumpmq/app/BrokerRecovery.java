@@ -1,0 +1,264 @@
+package io.jumpmq.app;
+
+import io.jumpmq.app.cluster.ClusterMembership;
+import io.jumpmq.app.cluster.Membership;
+import io.jumpmq.app.cluster.RouterMembership;
+import io.jumpmq.app.plugins.Plugins;
+import io.jumpmq.app.startup.BlockingCall;
+import io.jumpmq.app.startup.ProductVersion;
+import io.jumpmq.app.startup.StartReport;
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.RecoveryException;
+import io.jumpmq.broker.catalog.VolatileCatalogLog;
+import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.loop.SteadyClock;
+import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.runtime.MessageStore;
+import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.management.node.Availability;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.NodeSettings;
+import io.jumpmq.security.LoginGuard;
+import io.jumpmq.session.Connections;
+import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.store.DiskStore;
+import io.jumpmq.transport.EventLoops;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Builds a broker from its settings and recovers its data directory. */
+final class BrokerRecovery {
+
+    private BrokerRecovery() {}
+
+    /** The message formats of the enabled protocols. */
+    private static List<MessageFormat> formats(JumpMq.Builder settings) {
+        return settings.protocols.stream()
+                .flatMap(protocol -> protocol.formats().stream())
+                .toList();
+    }
+
+    static RunningBroker recover(
+            JumpMq.Builder settings,
+            Plugins plugins,
+            Supplier<List<Listener>> listening,
+            LoginGuard guard,
+            CompletableFuture<Throwable> defect,
+            StartReport report)
+            throws IOException {
+        try {
+            DiskStore store = settings.dataDirectory == null
+                    ? null
+                    : DiskStore.open(
+                            settings.dataDirectory,
+                            settings.storeSettings,
+                            formats(settings),
+                            settings.onStoreFailure,
+                            report::at);
+            return recover(settings, plugins, store, listening, guard, defect, report);
+        } catch (IOException | RuntimeException | Error e) {
+            plugins.close();
+            throw e;
+        }
+    }
+
+    private static RunningBroker recover(
+            JumpMq.Builder settings,
+            Plugins plugins,
+            @Nullable DiskStore store,
+            Supplier<List<Listener>> listening,
+            LoginGuard guard,
+            CompletableFuture<Throwable> defect,
+            StartReport report)
+            throws IOException {
+        report.at("starting the event loops");
+        SteadyClock clock = settings.clock.get();
+        EventLoops loops = new EventLoops(settings.threads, clock, failure -> {
+            if (failure instanceof VirtualMachineError) {
+                settings.onFatal.accept(failure);
+            }
+            defect.complete(failure);
+        });
+        AtomicReference<@Nullable Broker> whole = new AtomicReference<>();
+        MemoryBudget memory = new MemoryBudget(settings.messageMemoryBytes, settings.connectionMemoryBytes, () -> {
+            Broker running = whole.get();
+            if (running != null) {
+                running.queues().pageOut();
+            }
+        });
+        Membership cluster;
+        try {
+            cluster = cluster(settings, loops, clock, store);
+        } catch (IOException | RuntimeException | Error e) {
+            abandon(loops, store);
+            throw e;
+        }
+        Broker broker = new Broker(
+                cluster != null ? cluster.incarnation() : store == null ? Incarnation.ofNewNode() : store.incarnation(),
+                loops.loops(),
+                loops.catalogLoop(),
+                plugins.types(),
+                memory,
+                cluster != null ? cluster.log() : store == null ? new VolatileCatalogLog() : store.catalogLog(),
+                store == null ? MessageStore.VOLATILE : store.messages(),
+                cluster == null ? QueuePlacement.HERE : cluster.placement());
+        whole.set(broker);
+        broker.queues().suspendExpiry();
+        broker.queues().setDefaultDeliveryLimit(settings.defaultDeliveryLimit);
+        if (!settings.writesBehind) {
+            broker.queues().disableWriteBehind();
+        }
+        broker.traceIn(formats(settings).get(0));
+        broker.commands().awaitAll(settings.cluster != null && settings.cluster.awaitsAll());
+        broker.commands().spreadQueues(settings.cluster != null && settings.cluster.spreadsQueues());
+        try {
+            recover(settings, broker, store, report);
+        } catch (IOException | RuntimeException | Error e) {
+            abandon(loops, store);
+            throw e;
+        }
+        Member self = new Member(broker.incarnation().node(), settings.nodeName, "", -1, ProductVersion.get());
+        Node node = node(
+                settings,
+                clock,
+                broker,
+                cluster == null ? Cluster.alone(self, broker.incarnation()) : cluster.cluster(),
+                memory,
+                plugins.described(),
+                listening);
+        return new RunningBroker(settings, loops, store, cluster, plugins, node, guard);
+    }
+
+    /** Valid only before the store starts its threads; after that, use {@link RunningBroker#close}. */
+    private static void abandon(EventLoops loops, @Nullable DiskStore store) {
+        loops.close();
+        if (store != null) {
+            store.abandon();
+        }
+    }
+
+    private static @Nullable Membership cluster(
+            JumpMq.Builder settings, EventLoops loops, SteadyClock clock, @Nullable DiskStore store)
+            throws IOException {
+        if (settings.cluster == null) {
+            return null;
+        } else if (settings.routerRegion != null) {
+            return new RouterMembership(
+                    settings.cluster,
+                    settings.nodeName,
+                    settings.routerRegion,
+                    loops,
+                    clock,
+                    formats(settings),
+                    settings.givenUp);
+        } else if (store == null || settings.dataDirectory == null) {
+            throw new IllegalArgumentException("a cluster node needs a data directory for its Raft state");
+        }
+        return new ClusterMembership(
+                settings.cluster,
+                settings.nodeName,
+                ProductVersion.get(),
+                loops,
+                store,
+                settings.dataDirectory.toFile()::getUsableSpace,
+                formats(settings),
+                settings.givenUp);
+    }
+
+    private static void recover(JumpMq.Builder settings, Broker broker, @Nullable DiskStore store, StartReport report)
+            throws IOException {
+        int changes = store == null ? 0 : store.recoveredChanges().size();
+        report.at(() -> "loading the catalog: " + changes + " changes, "
+                + broker.catalog().vhosts().stream()
+                        .mapToInt(vhost -> vhost.queues().size())
+                        .sum() + " queues so far");
+        List<Change> snapshot = new ArrayList<>();
+        try {
+            BlockingCall.onLoop(broker.commands().loop(), () -> {
+                if (store != null) {
+                    broker.commands().recover(store.recoveredChanges(), store.highestQueue());
+                }
+                boolean isToJoin = isToJoin(settings, broker.incarnation().node(), broker.catalog());
+                if (!isToJoin && broker.catalog().vhosts().isEmpty()) {
+                    broker.commands().prepare(settings.firstCommands());
+                }
+                snapshot.addAll(broker.commands().snapshot());
+            });
+        } catch (RecoveryException e) {
+            throw Objects.requireNonNull(store, "nothing was recorded")
+                    .refused(e.number() - 1, String.valueOf(e.getMessage()));
+        }
+        if (store != null) {
+            report.at("starting the store in " + settings.dataDirectory);
+            store.start(snapshot);
+        }
+    }
+
+    /**
+     * Whether the catalog is to come from other nodes.
+     *
+     * @throws IllegalArgumentException when the data directory conflicts with the settings
+     */
+    private static boolean isToJoin(JumpMq.Builder settings, NodeId self, Catalog catalog) {
+        boolean isMember = catalog.cluster().founded() != null;
+        if (settings.cluster == null) {
+            if (isMember) {
+                throw new IllegalArgumentException(settings.dataDirectory + " belongs to a cluster node: start it with"
+                        + " --cluster-secret-file, and --cluster-port if that is not 25672");
+            }
+            return false;
+        }
+        if (catalog.cluster().hasLost(self)) {
+            throw new IllegalArgumentException(settings.dataDirectory
+                    + " belongs to a node that left its cluster or was removed from it: use an empty --data-dir");
+        }
+        boolean isToJoin = !isMember && !settings.cluster.discovery().mayFound();
+        if (isToJoin && !catalog.vhosts().isEmpty()) {
+            throw new IllegalArgumentException(settings.dataDirectory
+                    + " is not empty, and joining would discard this node's data: use an empty --data-dir");
+        }
+        return isToJoin;
+    }
+
+    private static Node node(
+            JumpMq.Builder settings,
+            SteadyClock clock,
+            Broker broker,
+            Cluster cluster,
+            MemoryBudget memory,
+            List<Node.Plugin> plugins,
+            Supplier<List<Listener>> listening) {
+        return new Node(
+                settings.nodeName,
+                ProductVersion.get(),
+                cluster,
+                clock,
+                broker,
+                new Connections(),
+                new Availability(),
+                memory,
+                settings.dataDirectory,
+                new NodeSettings(
+                        settings.defaultQueueType,
+                        settings.maxConnections,
+                        settings.cluster == null
+                                ? 1
+                                : settings.cluster.expectedSize().orElse(1),
+                        settings.rabbitMqVersion),
+                BasicFormat.INSTANCE,
+                plugins,
+                () -> listening.get().stream().map(Listener::managed).toList());
+    }
+}

@@ -1,0 +1,180 @@
+package io.jumpmq.app.cluster;
+
+import io.jumpmq.app.startup.StartReport;
+import io.jumpmq.cluster.ClusterNode;
+import io.jumpmq.config.ClusterOptions;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** How a new node gets a cluster: it looks up the other nodes until it may found one, or one of them admits it. On the starting thread. */
+final class ClusterFormation {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+
+    /** Without an expected size, a lookup counts as complete once it has not changed for this long. */
+    static final long SETTLE_MILLIS = 10_000;
+
+    private static final long PAUSE_MILLIS = 500;
+
+    private static final String NOT_READY_PODS =
+            " (a headless service in Kubernetes needs publishNotReadyAddresses: true)";
+
+    /** A request to be admitted. */
+    interface Admission {
+        CompletableFuture<?> ask(String host, int port);
+    }
+
+    private final ClusterSettings settings;
+    private final ClusterNode node;
+    private final StartReport report;
+    private final CompletableFuture<?> givenUp;
+
+    /** @param givenUp completed when the node is stopped, which ends all waiting with an {@link IOException} */
+    ClusterFormation(ClusterSettings settings, ClusterNode node, StartReport report, CompletableFuture<?> givenUp) {
+        this.settings = settings;
+        this.node = node;
+        this.report = report;
+        this.givenUp = givenUp;
+    }
+
+    /**
+     * Whether this node founds the cluster. The first node may have lost its disk, and silence proves nothing, so this asks until another
+     * node has a cluster or enough have answered that they have none.
+     */
+    boolean isToFound() throws IOException {
+        Discovery discovery = settings.discovery();
+        if (!discovery.mayFound()) {
+            return false;
+        }
+        Discovery.Seeds seeds = discovery.lookUp();
+        long changedNanos = System.nanoTime();
+        while (true) {
+            List<String> silent = new ArrayList<>();
+            if (anyHasCluster(seeds.others(), silent)) {
+                return false;
+            }
+            long unchangedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - changedNanos);
+            Optional<String> obstacle = obstacle(settings, seeds, silent, unchangedMillis);
+            if (obstacle.isEmpty()) {
+                warnIfUnsure(seeds);
+                return true;
+            }
+            report.at(obstacle.get());
+            pause();
+            Discovery.Seeds next = discovery.lookUp();
+            changedNanos = next.equals(seeds) ? changedNanos : System.nanoTime();
+            seeds = next;
+        }
+    }
+
+    private boolean anyHasCluster(List<InetSocketAddress> others, List<String> silent) throws IOException {
+        for (InetSocketAddress other : others) {
+            requireWanted();
+            try {
+                if (node.hasCluster(other.getHostString(), other.getPort()).join()) {
+                    return true;
+                }
+            } catch (CompletionException e) {
+                silent.add(Discovery.print(other) + ": " + reason(e));
+            }
+        }
+        return false;
+    }
+
+    /**
+     * What a node that has found no cluster waits for; empty: it founds one.
+     *
+     * @param silent the nodes that have not answered, each with the reason
+     * @param unchangedMillis for how long lookups have had this result
+     */
+    static Optional<String> obstacle(
+            ClusterSettings settings, Discovery.Seeds seeds, List<String> silent, long unchangedMillis) {
+        Discovery discovery = settings.discovery();
+        int seen = seeds.others().size() + 1;
+        if (!seeds.isFirst()) {
+            return Optional.of(
+                    seeds.others().isEmpty()
+                            ? noAddresses(discovery)
+                            : "waiting for the node with the lowest address in " + discovery + " to found a cluster");
+        } else if (discovery.isDynamic() && seen < settings.expectedSize().orElse(1)) {
+            return Optional.of(
+                    "found " + seen + " of " + settings.expectedSize().orElse(1) + " nodes ("
+                            + ClusterOptions.EXPECTED_SIZE.key() + ") in " + discovery
+                            + "; waiting for the others before founding a cluster"
+                            + " (Kubernetes needs podManagementPolicy: Parallel and publishNotReadyAddresses: true)");
+        } else if (seeds.others().size() - silent.size() < seeds.answersNeeded()) {
+            return Optional.of(
+                    "waiting for other nodes to respond before founding a cluster (" + String.join("; ", silent) + ")");
+        } else if (discovery.isDynamic() && settings.expectedSize().isEmpty() && unchangedMillis < SETTLE_MILLIS) {
+            return Optional.of("waiting " + SETTLE_MILLIS / 1_000 + " s for more nodes to appear in " + discovery
+                    + " before founding a cluster, because " + ClusterOptions.EXPECTED_SIZE.key() + " is not set");
+        }
+        return Optional.empty();
+    }
+
+    private static String noAddresses(Discovery discovery) {
+        return "waiting for " + discovery + " to resolve to addresses" + NOT_READY_PODS;
+    }
+
+    private void warnIfUnsure(Discovery.Seeds seeds) {
+        if (settings.discovery().isDynamic()
+                && settings.expectedSize().isEmpty()
+                && seeds.others().isEmpty()) {
+            LOG.warn(
+                    "Founding a cluster although {} lists no other node. If others exist, they will form a separate cluster: set {} to"
+                            + " the number of nodes to rule that out",
+                    settings.discovery(),
+                    ClusterOptions.EXPECTED_SIZE.key());
+        }
+    }
+
+    /** Asks one node after the other until one admits this node, or its log tells which cluster it belongs to. */
+    void join(Admission admission) throws IOException {
+        String answer = "no response yet";
+        for (int attempt = 0; node.cluster() == null; attempt++) {
+            List<InetSocketAddress> others = settings.discovery().lookUp().others();
+            if (others.isEmpty()) {
+                report.at(noAddresses(settings.discovery()));
+            } else {
+                InetSocketAddress contact = others.get(attempt % others.size());
+                report.at("joining the cluster of " + Discovery.print(contact) + " (" + answer + ")");
+                try {
+                    CompletableFuture.anyOf(admission.ask(contact.getHostString(), contact.getPort()), givenUp)
+                            .join();
+                    requireWanted();
+                    return;
+                } catch (CompletionException e) {
+                    answer = reason(e);
+                }
+            }
+            pause();
+        }
+    }
+
+    void requireWanted() throws IOException {
+        if (givenUp.isDone()) {
+            throw new IOException("the node was stopped during startup");
+        }
+    }
+
+    /** The message that a future failed with. */
+    static String reason(Exception failure) {
+        return String.valueOf(
+                Objects.requireNonNullElse(failure.getCause(), failure).getMessage());
+    }
+
+    private void pause() throws IOException {
+        givenUp.copy()
+                .completeOnTimeout(null, PAUSE_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
+        requireWanted();
+    }
+}

@@ -1,0 +1,384 @@
+package io.jumpmq.app.cluster;
+
+import io.jumpmq.app.startup.BlockingCall;
+import io.jumpmq.app.startup.StartReport;
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.cluster.ClientConnections;
+import io.jumpmq.broker.cluster.Cluster;
+import io.jumpmq.broker.cluster.Fitness;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.cluster.ClusterNode;
+import io.jumpmq.cluster.EngineCodec;
+import io.jumpmq.cluster.link.ClusterSecret;
+import io.jumpmq.cluster.link.DeferredLinks;
+import io.jumpmq.cluster.link.LocalNode;
+import io.jumpmq.cluster.link.NettyLinks;
+import io.jumpmq.cluster.queue.ClusterQueues;
+import io.jumpmq.cluster.replication.WarmUp;
+import io.jumpmq.cluster.router.CatalogFeed;
+import io.jumpmq.cluster.router.RouterHost;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.store.DiskStore;
+import io.jumpmq.store.raft.DiskRaftStore;
+import io.jumpmq.transport.EventLoops;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A running broker's part in its cluster: the links, what it agrees on with others, the queues of others. */
+public final class ClusterMembership implements Membership {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+
+    /** So long after an attempt that failed the next one begins. */
+    private static final long PAUSE_MILLIS = 500;
+
+    /** A member that was there before waits so long for the others, and then serves by what it has. */
+    private static final long PATIENCE_MILLIS = 10_000;
+
+    private static final long HANDOVER_MILLIS = 2_000;
+
+    /** How long a stop waits for the deletion of its transient queues: long enough for an election. */
+    private static final long RELEASE_MILLIS = 3_000;
+
+    /** How long a drain waits for the next queue to be handed over. A stop waits {@link #RELEASE_MILLIS}. */
+    private static final long DRAIN_MILLIS = 10_000;
+
+    private final ClusterSettings settings;
+    private final CompletableFuture<?> givenUp;
+    private final Loop catalogLoop;
+    private final DiskStore store;
+    private final Member self;
+    private final ClusterSockets sockets;
+    private final NettyLinks links;
+    private final CatalogFeed feed;
+    private final ClusterNode node;
+    private final ClusterQueues queues;
+    private final Rediscovery rediscovery;
+    private final CompletableFuture<@Nullable Void> begun = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> caughtUp = new CompletableFuture<>();
+    private volatile boolean closed;
+
+    /** Null while the node starts, and without a secret to seal gossip with. */
+    private volatile @Nullable RouterHost routers;
+
+    /**
+     * Opens the cluster port. Nobody is let in before {@link #begin}.
+     *
+     * @param givenUp completed when there is no use in waiting for others any more
+     * @throws IOException when it cannot be had
+     */
+    public ClusterMembership(
+            ClusterSettings settings,
+            String name,
+            String version,
+            EventLoops loops,
+            DiskStore store,
+            LongSupplier diskFreeBytes,
+            List<MessageFormat> formats,
+            CompletableFuture<?> givenUp)
+            throws IOException {
+        this.settings = settings;
+        this.givenUp = givenUp;
+        this.catalogLoop = loops.catalogLoop();
+        this.store = store;
+        Incarnation incarnation = store.incarnation();
+        sockets = new ClusterSockets(loops);
+        feed = new CatalogFeed(store.catalogRecorder());
+        links = new NettyLinks(
+                sockets,
+                new LocalNode(incarnation, name, version, this::clusterId),
+                this::member,
+                settings.secret(),
+                settings.tlsContext());
+        int port = links.listen(settings.listen());
+        self = new Member(incarnation.node(), name, settings.host(), port, version);
+        node = new ClusterNode(
+                new ClusterNode.Wiring(self, incarnation, catalogLoop, links, feed, new SecureRandom()),
+                settings.timeouts());
+        node.follow(feed::applied);
+        queues = new ClusterQueues(incarnation, loops.loops(), formats, new DeferredLinks(links, begun));
+        node.controller()
+                .measureDisk(() -> diskFreeBytes.getAsLong() - store.messages().diskLimitBytes());
+        rediscovery = new Rediscovery(settings.discovery(), node);
+    }
+
+    private @Nullable UUID clusterId() {
+        return begun.isDone() ? node.cluster() : null;
+    }
+
+    private @Nullable Member member(NodeId id) {
+        Member member = begun.isDone() ? node.member(id) : null;
+        RouterHost host = routers;
+        return member == null && host != null ? host.router(id) : member;
+    }
+
+    @Override
+    public Incarnation incarnation() {
+        return store.incarnation();
+    }
+
+    @Override
+    public CatalogLog log() {
+        return node.log();
+    }
+
+    @Override
+    public QueuePlacement placement() {
+        return queues;
+    }
+
+    @Override
+    public Cluster cluster() {
+        return node.admin();
+    }
+
+    /**
+     * Takes part from now on: as the member that the node was, or as a new one. Returns when it has caught up; a member that reaches too
+     * few others does not wait for long.
+     */
+    @Override
+    public void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
+            throws IOException {
+        broker.commands().replicateQueues(settings.replication().groupSize());
+        queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
+        WarmUp.run();
+        queues.serve(broker, self.name()); // Before any link opens, since the peer then opens its lanes.
+        begun.complete(null);
+        BlockingCall.onLoop(catalogLoop, () -> {
+            node.share(broker);
+            node.attach(queues);
+            node.watch(RouterHost.withLeased(connections, () -> routers));
+            node.controller().growQueues(settings.replication().reconciles());
+            node.controller().tag(settings.replication().tags());
+            node.controller().drainWhile(() -> closed || isDrained.getAsBoolean());
+        });
+        ClusterFormation formation = new ClusterFormation(settings, node, report, givenUp);
+        DiskRaftStore.Opened opened = store.openRaftStore(new EngineCodec());
+        rediscovery.start();
+        if (opened.restored().isPresent()) {
+            BlockingCall.onLoop(catalogLoop, () -> {
+                if (opened.store().isFromBackup()) {
+                    node.guardRestore(opened.store()::caughtUp);
+                }
+                node.goOn(opened.store(), opened.restored().get());
+            });
+            boolean isKnown = node.cluster() != null;
+            if (isKnown) {
+                tellIfAlone();
+            } else if (!settings.discovery().equals(ListDiscovery.ALONE)) {
+                formation.join(node::meet);
+            }
+            report.at("waiting for the other cluster nodes");
+            release(broker, isKnown ? PATIENCE_MILLIS : Long.MAX_VALUE);
+        } else if (formation.isToFound()) {
+            found(opened.store());
+            release(broker, Long.MAX_VALUE);
+            formation.requireWanted();
+            if (!broker.catalog().globalParameters().containsKey(Node.CLUSTER_NAME)) {
+                broker.commands()
+                        .administer(List.of(Node.nameCluster(self.name())))
+                        .join();
+            }
+        } else {
+            if (Holdings.of(self.id(), broker.catalog()).hasData()) {
+                throw new IllegalArgumentException(
+                        "the other nodes already form a cluster, and joining it would discard this node's data: use an empty --data-dir");
+            }
+            formation.join((host, port) -> node.join(host, port, opened.store()));
+            report.at("catching up with the cluster's log");
+            release(broker, Long.MAX_VALUE);
+        }
+        formation.requireWanted();
+        serveRouters(broker);
+    }
+
+    @Override
+    public CompletableFuture<?> caughtUp() {
+        return caughtUp;
+    }
+
+    private void serveRouters(Broker broker) {
+        ClusterSecret secret = settings.secret();
+        UUID cluster = node.cluster();
+        if (secret != null && cluster != null) {
+            RouterHost host = new RouterHost(
+                    sockets.wiring(self, settings.listen(), secret),
+                    cluster,
+                    broker,
+                    node.admin(),
+                    feed,
+                    links,
+                    node.rpc());
+            routers = host;
+            broker.attach(host);
+        }
+    }
+
+    /** Whoever has forgotten --join once would believe that the node is where it says now. */
+    private void tellIfAlone() {
+        if (!settings.discovery().mayFound() && node.admin().members().size() == 1) {
+            LOG.warn(
+                    "This node already forms its own cluster, so it does not join {}. To discard its data and join, run"
+                            + " 'jumpmq cluster join HOST:PORT --discard'",
+                    settings.discovery());
+        }
+    }
+
+    /** Tells, once, when the cluster goes on without this node. */
+    @Override
+    public void whenExcluded(Consumer<Throwable> listener) {
+        whenExcludedFor(reason -> {
+            LOG.error("Stopping this node: {}", reason.getMessage());
+            listener.accept(reason);
+        });
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // It may never be.
+    private void whenExcludedFor(Consumer<ExcludedException> listener) {
+        node.forgotten().thenRun(() -> listener.accept(ExcludedException.forgotten()));
+        links.isCopy().thenRun(() -> listener.accept(ExcludedException.copy()));
+    }
+
+    @Override
+    public boolean isInMinority() {
+        return node.isInMinority();
+    }
+
+    @Override
+    public Fitness fitness() {
+        return node.fitness();
+    }
+
+    @Override
+    public void setDiskStalled(boolean isStalled) {
+        node.setDiskStalled(isStalled);
+    }
+
+    private void found(DiskRaftStore raft) {
+        BlockingCall.onLoop(catalogLoop, () -> {
+            try {
+                node.found(raft);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+    }
+
+    /** Has what earlier lives of the node left go. It is in the log like all else, so that the node has caught up when it is done. */
+    @SuppressWarnings("FutureReturnValueIgnored") // Whoever waits hears of it.
+    private void release(Broker broker, long patienceMillis) throws IOException {
+        CompletableFuture<?> released = new CompletableFuture<>();
+        whenExcludedFor(released::completeExceptionally);
+        givenUp.thenRun(() -> released.complete(null));
+        release(broker, released);
+        try {
+            while (!isWithin(patienceMillis, released)) {
+                if (!links.isTakenForCopy()) {
+                    LOG.warn(
+                            "No quorum: too few cluster nodes are reachable. Serving from the local catalog and retrying;"
+                                    + " declarations fail until a majority is back");
+                    return;
+                }
+            }
+        } catch (ExecutionException e) {
+            throw new IOException(ClusterFormation.reason(e), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("startup was interrupted", e);
+        }
+    }
+
+    private static boolean isWithin(long millis, CompletableFuture<?> future)
+            throws InterruptedException, ExecutionException {
+        try {
+            future.get(millis, TimeUnit.MILLISECONDS);
+            return true;
+        } catch (TimeoutException e) {
+            return false;
+        }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // It is tried until it is done.
+    private void release(Broker broker, CompletableFuture<?> released) {
+        node.recordStart(broker, store.messages()).whenComplete((unused, failure) -> {
+            if (failure == null) {
+                caughtUp.complete(null);
+                released.complete(null);
+            } else if (!closed) {
+                catalogLoop.submit(
+                        (Broker again) -> catalogLoop.schedule(() -> release(again, released), PAUSE_MILLIS), broker);
+            }
+        });
+    }
+
+    /** Says goodbye: another node leads at once, if this one did. */
+    @Override
+    public void close() {
+        closed = true;
+        rediscovery.close();
+        node.releaseTransientQueues()
+                .completeOnTimeout(null, RELEASE_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
+        handOver(RELEASE_MILLIS);
+        BlockingCall.onLoop(catalogLoop, node::stop);
+        RouterHost host = routers;
+        if (host != null) {
+            host.close();
+        }
+        links.close();
+    }
+
+    /** Has other nodes take over the quorum queues and the catalog that this drained node leads, and waits for that. */
+    @Override
+    public void handOver() {
+        handOver(DRAIN_MILLIS);
+    }
+
+    private void handOver(long timeoutMillis) {
+        if (!node.awaitHandOver(timeoutMillis).join()) {
+            LOG.info("Some quorum queues were not handed over; they fail over when this node stops");
+        }
+        handOverCatalog();
+    }
+
+    private void handOverCatalog() {
+        MemberState own = null;
+        NodeId successor = null;
+        for (MemberState member : node.admin().members()) {
+            if (member.member().equals(self)) {
+                own = member;
+            } else if (member.isReachable() && member.role() == MemberState.Role.FOLLOWER) {
+                successor = member.member().id();
+            }
+        }
+        if (own == null || own.role() != MemberState.Role.LEADER || successor == null) {
+            return;
+        }
+        try {
+            node.admin().transferLeadership(successor).get(HANDOVER_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException | ExecutionException e) {
+            LOG.info("Leadership transfer timed out; the other nodes will elect a leader");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,259 @@
+package io.jumpmq.app.cluster;
+
+import io.jumpmq.app.startup.NodeName;
+import io.jumpmq.app.startup.TlsLoader;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.NodeTags;
+import io.jumpmq.cluster.ClusterTimeouts;
+import io.jumpmq.cluster.link.ClusterSecret;
+import io.jumpmq.config.Address;
+import io.jumpmq.config.ClusterOptions;
+import io.jumpmq.config.Option;
+import io.jumpmq.config.Settings;
+import io.jumpmq.transport.Tls;
+import io.jumpmq.transport.TlsSettings.ClientCertificate;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What makes a node one of a cluster.
+ *
+ * @param listen where it listens for other nodes
+ * @param host under which name they find it
+ * @param secret what all of them know; null: certificates alone prove who belongs to it
+ * @param tls the certificates of its links; null: they are plain
+ * @param discovery where it looks for the other nodes
+ * @param expectedSize how many nodes a dynamic discovery must list before this node founds a cluster; empty: unknown
+ * @param pausesInMinority whether clients are turned away while too few nodes are reached
+ * @param awaitsAll whether changes are answered when all live nodes have made them, unless somebody wants it otherwise
+ * @param spreadsQueues whether new queues are at home where the fewest are, unless somebody wants it otherwise
+ */
+public record ClusterSettings(
+        InetSocketAddress listen,
+        String host,
+        @Nullable ClusterSecret secret,
+        @Nullable Tls tls,
+        Discovery discovery,
+        Optional<Integer> expectedSize,
+        boolean pausesInMinority,
+        boolean awaitsAll,
+        boolean spreadsQueues,
+        ClusterTimeouts timeouts,
+        Replication replication) {
+    /**
+     * The settings of quorum queues.
+     *
+     * @param groupSize the replicas of a new queue whose arguments give no number
+     * @param reconciles whether queues with too few replicas get more
+     * @param catchUpBytesPerSecond the limit for copying to replicas that are out of sync
+     * @param tags what places replicas in zones
+     */
+    record Replication(int groupSize, boolean reconciles, long catchUpBytesPerSecond, NodeTags tags) {}
+
+    private static final int DEFAULT_PORT = 25_672;
+    private static final String LOCALHOST = "localhost";
+    private static final String EVERYWHERE = "0.0.0.0";
+    private static final List<Option<String>> TLS_FILES =
+            List.of(ClusterOptions.CERTIFICATES, ClusterOptions.KEY, ClusterOptions.AUTHORITIES);
+
+    /**
+     * What the settings want; null: a node on its own.
+     *
+     * @param address that all ports are at; null: each has its own
+     * @param nodeName with the machine's name behind it
+     * @throws IllegalArgumentException when settings do not fit together; the message has a line for each problem
+     */
+    public static @Nullable ClusterSettings of(
+            Settings settings, Map<String, String> environment, @Nullable String address, String nodeName) {
+        return of(settings, environment, address, nodeName, Resolver.SYSTEM);
+    }
+
+    /** The same, with another resolver for discovery. */
+    public static @Nullable ClusterSettings of(
+            Settings settings,
+            Map<String, String> environment,
+            @Nullable String address,
+            String nodeName,
+            Resolver resolver) {
+        List<String> problems = new ArrayList<>();
+        SecretSource secrets = new SecretSource(settings, environment);
+        List<String> peerKeys = peerKeys(settings);
+        boolean usesTls = TLS_FILES.stream().anyMatch(settings::isSet);
+        Tls tls = usesTls ? attempt(problems, () -> tls(settings)) : null;
+        Address port = settings.find(ClusterOptions.PORT).orElse(new Address("", DEFAULT_PORT));
+        if (port.isNone() && !peerKeys.isEmpty()) {
+            problems.add(
+                    "cluster.port = none, but this node is configured to join a cluster: set cluster.port, or remove the"
+                            + " peer discovery settings");
+        }
+        boolean isWanted = secrets.isSet() || usesTls || !peerKeys.isEmpty() || settings.isSet(ClusterOptions.PORT);
+        if (problems.isEmpty() && (!isWanted || port.isNone())) {
+            return null;
+        }
+        String bound = address != null ? address : port.host().isEmpty() ? EVERYWHERE : port.host();
+        InetSocketAddress listen = new InetSocketAddress(bound, port.isNone() ? DEFAULT_PORT : port.port());
+        Discovery discovery = attempt(problems, () -> discovery(settings, environment, nodeName, listen, resolver));
+        ClusterSecret secret = usesTls && !secrets.isSet()
+                ? null
+                : attempt(problems, () -> secrets.read(discovery).orElseThrow(() -> noProof(settings)));
+        NodeTags tags = attempt(
+                problems,
+                () -> NodeTags.of(
+                        settings.members(ClusterOptions.NODE_TAGS),
+                        settings.find(ClusterOptions.PLACEMENT_TAG).orElse("")));
+        if (discovery == null || tags == null || !problems.isEmpty()) {
+            throw new IllegalArgumentException(String.join("\n", problems));
+        }
+        return new ClusterSettings(
+                listen,
+                settings.find(ClusterOptions.HOST)
+                        .or(() -> listen.getAddress() != null
+                                        && listen.getAddress().isAnyLocalAddress()
+                                ? discovery.ownHost()
+                                : Optional.of(bound))
+                        .orElseGet(() -> hostOf(nodeName)),
+                secret,
+                tls,
+                discovery,
+                settings.find(ClusterOptions.EXPECTED_SIZE).map(size -> Math.min(size, ClusterRecord.MAX_MEMBERS)),
+                pauses(settings),
+                settings.get(ClusterOptions.AWAIT).equals("all"),
+                spreads(settings),
+                timeouts(settings),
+                new Replication(
+                        settings.get(ClusterOptions.GROUP_SIZE),
+                        settings.get(ClusterOptions.RECONCILIATION),
+                        settings.get(ClusterOptions.CATCH_UP_RATE),
+                        tags));
+    }
+
+    /** Returns null, and adds the problem, if this part of the settings is refused. */
+    private static <T> @Nullable T attempt(List<String> problems, Supplier<T> part) {
+        try {
+            return part.get();
+        } catch (IllegalArgumentException e) {
+            problems.add(String.valueOf(e.getMessage()));
+            return null;
+        }
+    }
+
+    /** The keys that are set and name other nodes. */
+    private static List<String> peerKeys(Settings settings) {
+        List<String> keys = new ArrayList<>();
+        Stream.<Option<?>>of(ClusterOptions.JOIN, ClusterOptions.NODES, ClusterOptions.DNS_NAME)
+                .filter(settings::isSet)
+                .forEach(option -> keys.add(option.key()));
+        if (settings.get(ClusterOptions.DISCOVERY).equals("k8s")) {
+            keys.add(ClusterOptions.DISCOVERY.key());
+        }
+        return keys;
+    }
+
+    private static IllegalArgumentException noProof(Settings settings) {
+        List<String> keys = peerKeys(settings);
+        if (settings.isSet(ClusterOptions.PORT)) {
+            keys.add(0, ClusterOptions.PORT.key());
+        }
+        return new IllegalArgumentException(
+                "cluster nodes must authenticate each other: pass --cluster-secret-file FILE with the same secret on"
+                        + " all nodes (the first node creates it), or set cluster.ssl_options.certfile, .keyfile and .cacertfile; or remove "
+                        + String.join(", ", keys) + " to run a standalone node");
+    }
+
+    private static Discovery discovery(
+            Settings settings,
+            Map<String, String> environment,
+            String nodeName,
+            InetSocketAddress listen,
+            Resolver resolver) {
+        int port = listen.getPort();
+        if (settings.isSet(ClusterOptions.JOIN)) {
+            return ListDiscovery.joining(
+                    ClusterOptions.JOIN.key(),
+                    List.of(settings.get(ClusterOptions.JOIN).split(",", -1)),
+                    port);
+        }
+        return switch (settings.get(ClusterOptions.DISCOVERY)) {
+            case "k8s" -> StatefulSetDiscovery.of(settings, environment, nodeName, port, resolver);
+            case "dns" ->
+                settings.isSet(ClusterOptions.DNS_NAME)
+                        ? new DnsDiscovery(settings.get(ClusterOptions.DNS_NAME), listen, hostOf(nodeName), resolver)
+                        : ListDiscovery.ALONE;
+            default ->
+                settings.isSet(ClusterOptions.NODES)
+                        ? ListDiscovery.among(
+                                settings.members(ClusterOptions.NODES).values(), nodeName, port)
+                        : ListDiscovery.ALONE;
+        };
+    }
+
+    private static Tls tls(Settings settings) {
+        if (!TLS_FILES.stream().allMatch(settings::isSet)) {
+            throw new IllegalArgumentException("inter-node TLS requires all of "
+                    + String.join(", ", TLS_FILES.stream().map(Option::key).toList()));
+        }
+        return TlsLoader.load(settings, TLS_FILES, ClusterOptions.TLS, ClientCertificate.REQUIRED);
+    }
+
+    private static boolean pauses(Settings settings) {
+        return settings.isSet(ClusterOptions.MINORITY)
+                ? settings.get(ClusterOptions.MINORITY).equals("pause")
+                : settings.find(ClusterOptions.PARTITIONS)
+                        .filter("pause_minority"::equals)
+                        .isPresent();
+    }
+
+    private static boolean spreads(Settings settings) {
+        return settings.find(ClusterOptions.LEADER_LOCATOR)
+                .or(() -> settings.find(ClusterOptions.MASTER_LOCATOR))
+                .filter(locator -> !locator.equals("client-local"))
+                .isPresent();
+    }
+
+    private static ClusterTimeouts timeouts(Settings settings) {
+        boolean awaitsOnlySelf = settings.isSet(ClusterOptions.AWAIT)
+                && settings.get(ClusterOptions.AWAIT).equals("self");
+        return new ClusterTimeouts(
+                settings.find(ClusterOptions.PROPAGATION_TIMEOUT)
+                        .map(Integer::longValue)
+                        .orElse(awaitsOnlySelf ? 0 : ClusterTimeouts.DEFAULT.propagationMillis()),
+                settings.get(ClusterOptions.EXCLUSIVE_QUEUE_TIMEOUT));
+    }
+
+    /** Null: links are plain. */
+    public @Nullable SSLContext tlsContext() {
+        return tls == null ? null : tls.context();
+    }
+
+    /** The same for a node that joins the cluster of that one, whatever it was to do before. */
+    public ClusterSettings joining(String contact) {
+        return new ClusterSettings(
+                listen,
+                host,
+                secret,
+                tls,
+                ListDiscovery.joining("contact", List.of(contact), listen.getPort()),
+                expectedSize,
+                pausesInMinority,
+                awaitsAll,
+                spreadsQueues,
+                timeouts,
+                replication);
+    }
+
+    /** The machine's name: the part of the node's behind the @, if it has one. Where nobody knows it, all nodes are on this machine. */
+    private static String hostOf(String nodeName) {
+        if (nodeName.contains("@")) {
+            return NodeName.host(nodeName);
+        }
+        String host = NodeName.hostName();
+        return new InetSocketAddress(host, 0).isUnresolved() ? LOCALHOST : host;
+    }
+}

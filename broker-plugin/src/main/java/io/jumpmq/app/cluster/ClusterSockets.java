@@ -1,0 +1,62 @@
+package io.jumpmq.app.cluster;
+
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.loop.Coalescing;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.cluster.link.ClusterSecret;
+import io.jumpmq.cluster.link.LinkSockets;
+import io.jumpmq.cluster.router.RouterWiring;
+import io.jumpmq.transport.EventLoops;
+import io.jumpmq.transport.RecordBatcher;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.EventLoop;
+import io.netty.channel.ServerChannel;
+import java.net.InetSocketAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Has the sockets between nodes on the loops that have those of clients, too. */
+public record ClusterSockets(EventLoops all) implements LinkSockets {
+    @Override
+    public List<Loop> loops() {
+        return all.loops();
+    }
+
+    @Override
+    public EventLoop eventLoop(Loop loop) {
+        return all.thread(loop);
+    }
+
+    @Override
+    public @Nullable Coalescing coalescing(Loop loop) {
+        return all.coalescing(loop);
+    }
+
+    @Override
+    public ChannelHandler newRecordBatcher() {
+        return new RecordBatcher();
+    }
+
+    @Override
+    public Class<? extends ServerChannel> serverChannel() {
+        return EventLoops.serverChannel();
+    }
+
+    @Override
+    public Class<? extends Channel> channel() {
+        return EventLoops.channel();
+    }
+
+    /** Gossip runs on the catalog's loop, and takes the UDP port with the number of the links' TCP port. */
+    RouterWiring wiring(Member self, InetSocketAddress listen, ClusterSecret secret) {
+        Loop loop = all.catalogLoop();
+        return new RouterWiring(
+                self,
+                new InetSocketAddress(listen.getAddress(), self.port()),
+                secret,
+                loop,
+                all.thread(loop),
+                EventLoops.datagramChannel());
+    }
+}

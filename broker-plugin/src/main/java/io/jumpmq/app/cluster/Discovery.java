@@ -1,0 +1,41 @@
+package io.jumpmq.app.cluster;
+
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Optional;
+
+/** Where a node looks for the other nodes of its cluster. */
+public interface Discovery {
+    /**
+     * What one lookup finds.
+     *
+     * @param others the cluster ports of the other nodes
+     * @param isFirst whether this node is the one that founds the cluster if there is none
+     * @param answersNeeded how many of the others must first answer that they have no cluster
+     */
+    record Seeds(List<InetSocketAddress> others, boolean isFirst, int answersNeeded) {
+        /** Founding takes a majority of all nodes, this one included. */
+        static Seeds byMajority(List<InetSocketAddress> others, boolean isFirst) {
+            return new Seeds(others, isFirst, (others.size() + 1) / 2);
+        }
+    }
+
+    /** May wait for DNS: not on a loop. */
+    Seeds lookUp();
+
+    /** Whether any lookup can make this node the first. */
+    boolean mayFound();
+
+    /** Whether nodes appear and disappear between lookups, so that a lookup may be incomplete. */
+    boolean isDynamic();
+
+    /** The host under which the other nodes find this one, if it listens on all addresses; empty: the host of the node's name. */
+    default Optional<String> ownHost() {
+        return Optional.empty();
+    }
+
+    /** {@code HOST:PORT}. */
+    static String print(InetSocketAddress contact) {
+        return contact.getHostString() + ":" + contact.getPort();
+    }
+}

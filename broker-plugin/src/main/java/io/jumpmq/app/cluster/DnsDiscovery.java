@@ -1,0 +1,74 @@
+package io.jumpmq.app.cluster;
+
+import io.jumpmq.config.ClusterOptions;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Discovery by the addresses of one name. The node with the lowest address founds the cluster.
+ *
+ * @param listen this node's cluster port, which is that of all nodes
+ * @param ownName the host part of this node's name
+ */
+record DnsDiscovery(String name, InetSocketAddress listen, String ownName, Resolver resolver) implements Discovery {
+    @Override
+    public Seeds lookUp() {
+        List<InetAddress> all = resolver.resolve(name).stream()
+                .distinct()
+                .sorted(Comparator.comparing(InetAddress::getHostAddress))
+                .toList();
+        return Seeds.byMajority(
+                all.stream()
+                        .filter(address -> !isOurs(address))
+                        .map(address -> InetSocketAddress.createUnresolved(address.getHostAddress(), listen.getPort()))
+                        .toList(),
+                !all.isEmpty() && isOurs(all.get(0)));
+    }
+
+    /** A machine may have several nodes, each at an address of its own. */
+    private boolean isOurs(InetAddress address) {
+        InetAddress bound = listen.getAddress();
+        if (bound != null && !bound.isAnyLocalAddress()) {
+            return bound.equals(address);
+        }
+        try {
+            return NetworkInterface.getByInetAddress(address) != null;
+        } catch (SocketException e) {
+            return false;
+        }
+    }
+
+    /** Other pods cannot resolve a bare host name, so such a node announces its address: the listed one, or that of its host name. */
+    @Override
+    public Optional<String> ownHost() {
+        if (ownName.contains(".")) {
+            return Optional.empty();
+        }
+        return Stream.concat(
+                        resolver.resolve(name).stream().filter(this::isOurs),
+                        resolver.resolve(ownName).stream().filter(address -> !address.isLoopbackAddress()))
+                .map(InetAddress::getHostAddress)
+                .findFirst();
+    }
+
+    @Override
+    public boolean mayFound() {
+        return true;
+    }
+
+    @Override
+    public boolean isDynamic() {
+        return true;
+    }
+
+    @Override
+    public String toString() {
+        return ClusterOptions.DNS_NAME.key() + " = " + name;
+    }
+}

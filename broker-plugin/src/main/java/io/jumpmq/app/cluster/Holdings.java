@@ -1,0 +1,43 @@
+package io.jumpmq.app.cluster;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.node.NodeId;
+
+/**
+ * What a node would give up by joining a cluster.
+ *
+ * @param hasData more than the one user and the one empty virtual host that a new node has
+ * @param hasPeers other nodes count on it as a member
+ */
+public record Holdings(boolean hasData, boolean hasPeers) {
+    public static Holdings of(NodeId self, Catalog catalog) {
+        ClusterRecord cluster = catalog.cluster();
+        return new Holdings(
+                catalog.users().size() > 1
+                        || catalog.vhosts().size() > 1
+                        || catalog.vhosts().stream().anyMatch(Holdings::isUsed),
+                cluster.member(self) != null && cluster.size() > 1);
+    }
+
+    private static boolean isUsed(VirtualHost vhost) {
+        return !vhost.queues().isEmpty()
+                || !vhost.policies().isEmpty()
+                || vhost.exchanges().stream()
+                        .anyMatch(exchange ->
+                                !exchange.name().isEmpty() && !exchange.name().startsWith("amq."));
+    }
+
+    /** Throws {@link IllegalArgumentException} unless this may be given up. */
+    public void requireDispensable(boolean discard) {
+        if (hasPeers) {
+            throw new IllegalArgumentException(
+                    "this node is already a member of a cluster with other nodes: run 'jumpmq cluster leave' first");
+        } else if (hasData && !discard) {
+            throw new IllegalArgumentException(
+                    "joining would discard this node's data: to delete its queues, messages and users and join, run"
+                            + " 'jumpmq cluster join HOST:PORT --discard'");
+        }
+    }
+}

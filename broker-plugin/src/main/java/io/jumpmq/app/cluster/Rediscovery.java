@@ -1,0 +1,54 @@
+package io.jumpmq.app.cluster;
+
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.cluster.ClusterNode;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Repeats discovery for a member, and exchanges addresses with the nodes that it finds. That finds members that have moved, and makes the
+ * links log a warning if one of the nodes belongs to another cluster. It has its own thread, because DNS may block.
+ */
+final class Rediscovery implements AutoCloseable {
+    private static final long ROUND_MILLIS = 2_000;
+
+    /** A cluster that reaches all its members only checks for a second cluster, once in so many rounds. */
+    private static final int QUIET_ROUNDS = 15;
+
+    private final Discovery discovery;
+    private final ClusterNode node;
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread created = new Thread(task, "jumpmq-discovery");
+        created.setDaemon(true);
+        return created;
+    });
+    private long rounds;
+
+    Rediscovery(Discovery discovery, ClusterNode node) {
+        this.discovery = discovery;
+        this.node = node;
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // It ends with the thread.
+    void start() {
+        thread.scheduleWithFixedDelay(this::round, ROUND_MILLIS, ROUND_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void round() {
+        List<MemberState> members = node.admin().members();
+        boolean isDue = rounds++ % QUIET_ROUNDS == 0 || members.size() == 1;
+        if (!members.stream().allMatch(MemberState::isReachable) || (discovery.isDynamic() && isDue)) {
+            discovery
+                    .lookUp()
+                    .others()
+                    .forEach(other -> node.exchangeAddresses(other.getHostString(), other.getPort()));
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

@@ -1,0 +1,52 @@
+package io.jumpmq.app.cluster;
+
+import io.jumpmq.cluster.link.ClusterSecret;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The file with what the nodes of a cluster know. */
+public record SecretFile(Path path) {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+
+    /**
+     * Reads it.
+     *
+     * @param isFirst whether the node is the first of its cluster, which makes a secret when there is none
+     * @throws IllegalArgumentException when there is none, or it cannot be read
+     */
+    public ClusterSecret read(boolean isFirst) {
+        try {
+            if (Files.notExists(path)) {
+                if (!isFirst) {
+                    throw new IllegalArgumentException(
+                            "the cluster secret file " + path + " does not exist: copy it from a node of the cluster");
+                }
+                ClusterSecret.make(path);
+                LOG.info("Created a cluster secret; copy {} to every node that will join", path.toAbsolutePath());
+            }
+            warnOfReaders();
+            return ClusterSecret.read(path);
+        } catch (FileSystemException e) {
+            throw new IllegalArgumentException("cluster secret: " + e.getMessage(), e);
+        } catch (IOException e) {
+            throw new IllegalArgumentException("cluster secret: " + path + ": " + e.getMessage(), e);
+        }
+    }
+
+    private void warnOfReaders() throws IOException {
+        try {
+            Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(path);
+            if (permissions.contains(PosixFilePermission.OTHERS_READ)) {
+                LOG.warn("The cluster secret file is world-readable: run chmod 600 {}", path);
+            }
+        } catch (UnsupportedOperationException e) {
+            // Where there are no such permissions, there is nothing to check.
+        }
+    }
+}

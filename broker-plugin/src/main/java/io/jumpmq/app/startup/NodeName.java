@@ -1,0 +1,74 @@
+package io.jumpmq.app.startup;
+
+import io.jumpmq.config.ClusterOptions;
+import io.jumpmq.config.Options;
+import io.jumpmq.config.Settings;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/** What a node is called. */
+public final class NodeName {
+    private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
+
+    private NodeName() {}
+
+    public static String of(Settings settings) {
+        return settings.find(Options.EXACT_NODE_NAME)
+                .or(() -> listed(settings, hostName()))
+                .orElseGet(() -> withHost(settings.get(Options.NODE_NAME)));
+    }
+
+    /**
+     * The only entry for this machine in the list of nodes, if the list is in use and no name is set. RabbitMQ's files list {@code
+     * rabbit@HOST} and rely on that being the default name.
+     */
+    public static Optional<String> listed(Settings settings, String machine) {
+        if (settings.isSet(Options.NODE_NAME)
+                || settings.isSet(ClusterOptions.JOIN)
+                || !settings.get(ClusterOptions.DISCOVERY).equals("classic_config")) {
+            return Optional.empty();
+        }
+        List<String> here = settings.members(ClusterOptions.NODES).values().stream()
+                .map(node -> node.replaceFirst(":\\d+$", ""))
+                .filter(node -> node.contains("@") && firstLabel(host(node)).equalsIgnoreCase(firstLabel(machine)))
+                .distinct()
+                .toList();
+        return here.size() == 1 ? Optional.of(here.get(0)) : Optional.empty();
+    }
+
+    private static String firstLabel(String host) {
+        return host.split("\\.", 2)[0];
+    }
+
+    /** What follows the {@code @}; all of a name without one. */
+    public static String host(String name) {
+        return name.substring(name.indexOf('@') + 1);
+    }
+
+    /** With the machine's name behind it, unless there is one. */
+    public static String withHost(String name) {
+        return name.contains("@") ? name : name + "@" + hostName();
+    }
+
+    /** From the system if it tells: asking the network for a name may take long where that is not set up. */
+    public static String hostName() {
+        try {
+            return Files.readString(HOST_NAME).strip();
+        } catch (IOException e) {
+            return askedHostName();
+        }
+    }
+
+    private static String askedHostName() {
+        try {
+            return InetAddress.getLocalHost().getHostName();
+        } catch (UnknownHostException e) {
+            return "localhost";
+        }
+    }
+}

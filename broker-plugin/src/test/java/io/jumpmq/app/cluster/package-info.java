@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.app.cluster;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.app.logging;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.app.plugins;
+
+import org.jspecify.annotations.NullMarked;
