@@ -16,7 +16,7 @@ import io.jumpmq.cluster.queue.ClusterQueues;
 import io.jumpmq.cluster.queue.RouteVersion;
 import io.jumpmq.cluster.queue.RoutedLinks;
 import io.jumpmq.session.amqp091.BasicFormat;
-import io.jumpmq.session.amqp10.Amqp10Format;
+import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;

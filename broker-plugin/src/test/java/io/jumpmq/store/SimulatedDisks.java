@@ -9,7 +9,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LogListener.Stored;
 import io.jumpmq.broker.queue.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
-import io.jumpmq.session.amqp10.Amqp10Format;
+import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.catalog.CatalogRecovery;

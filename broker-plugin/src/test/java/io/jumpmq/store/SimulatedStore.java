@@ -7,7 +7,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.session.amqp091.BasicFormat;
-import io.jumpmq.session.amqp10.Amqp10Format;
+import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;

@@ -2,6 +2,8 @@ package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.session.ConnectionSettings;
+import io.jumpmq.session.amqp10.management.ManagementNode;
+import io.jumpmq.session.amqp10.types.Percent;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import org.jspecify.annotations.Nullable;

@@ -4,6 +4,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.session.Connection;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.Protocol;
+import io.jumpmq.session.amqp10.message.Amqp10Format;
 import java.util.List;
 
 /** AMQP 1.0, with SASL before it. */

@@ -1,6 +1,8 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.session.amqp10.message.Amqp10Header;
+import io.jumpmq.session.amqp10.types.FieldTableWriter;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;

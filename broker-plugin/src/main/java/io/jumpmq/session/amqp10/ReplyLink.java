@@ -5,6 +5,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.GeneratedNames;
+import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.AmqpException;
 import io.netty.buffer.ByteBuf;
 import org.apache.qpid.proton.amqp.messaging.Source;

@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp10;
 
+import io.jumpmq.session.amqp10.management.ManagementNode;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;

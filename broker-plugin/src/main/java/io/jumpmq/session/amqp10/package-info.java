@@ -1,6 +1,6 @@
 /**
- * AMQP 1.0: state machines for connections, sessions and links around Proton's engine, and the protocol's message
- * format. A connection's state belongs to its event loop.
+ * AMQP 1.0: state machines for connections, sessions and links around Proton's engine.
+ * A connection's state belongs to its event loop.
  */
 @NullMarked
 package io.jumpmq.session.amqp10;

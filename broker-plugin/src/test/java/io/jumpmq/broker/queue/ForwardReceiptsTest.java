@@ -6,7 +6,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.queue.ForwardOutput.Route;
 import io.jumpmq.session.amqp091.BasicFormat;
-import io.jumpmq.session.amqp10.Amqp10Format;
+import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.simulation.SimulatedClient;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;

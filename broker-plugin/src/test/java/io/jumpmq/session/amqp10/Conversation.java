@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.session.ConnectionSettings;
+import io.jumpmq.session.amqp10.management.ManagementNode;
+import io.jumpmq.session.amqp10.message.Sections;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.netty.buffer.ByteBufUtil;

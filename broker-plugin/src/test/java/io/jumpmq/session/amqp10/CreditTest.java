@@ -9,6 +9,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.QueueFigures;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.session.ConnectionSettings;
+import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.value.MessageProperties;

@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp10;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.session.amqp10.message.BrokerAnnotations;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
 import java.util.Map;

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.session.ConnectionSettings;
+import io.jumpmq.session.amqp10.message.Sections;
+import io.jumpmq.session.amqp10.types.ValueWriter;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.netty.buffer.ByteBuf;

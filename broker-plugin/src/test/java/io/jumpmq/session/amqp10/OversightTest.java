@@ -8,6 +8,7 @@ import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.LinkInfo;
+import io.jumpmq.session.amqp10.message.Sections;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import java.net.InetAddress;

@@ -1,0 +1,405 @@
+package io.jumpmq.session.amqp10.management;
+
+import io.jumpmq.broker.Authorization;
+import io.jumpmq.broker.EvictionWait;
+import io.jumpmq.broker.QueueDeleter;
+import io.jumpmq.broker.ReplyAddresses;
+import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.NoQuorumException;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.DeleteRequest;
+import io.jumpmq.broker.queue.QueueStat;
+import io.jumpmq.broker.queue.QueueUnreachableException;
+import io.jumpmq.metrics.NodeCounters;
+import io.jumpmq.security.Permission.Operation;
+import io.jumpmq.security.Principal;
+import io.jumpmq.session.ConnectionContext;
+import io.jumpmq.session.amqp10.types.MapSection;
+import io.jumpmq.session.amqp10.types.MapWriter;
+import io.jumpmq.session.amqp10.types.ValueWriter;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LimitException;
+import io.jumpmq.value.ReplyCode;
+import io.jumpmq.value.ShortString;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * The node {@code /management} of one connection: requests as RabbitMQ 4's clients send them, a method and a path each, and
+ * responses with its status codes. Belongs to the connection's loop.
+ */
+public final class ManagementNode {
+    /** How its links call it. */
+    public static final String ADDRESS = "/management";
+
+    static final String ARGUMENTS = "arguments";
+
+    private final ConnectionContext context;
+    private final VirtualHost vhost;
+    private final Client client;
+    private final ManagementBindings bindings;
+
+    /** The connection that the node serves. */
+    public interface Client {
+        Principal user();
+
+        /** Replaces its token, runs {@code accepted}, and checks the permissions of all links again. */
+        void replaceToken(byte[] token, Runnable accepted);
+    }
+
+    /** For a client that is in this virtual host. */
+    public ManagementNode(ConnectionContext context, VirtualHost vhost, Client client) {
+        this.context = context;
+        this.vhost = vhost;
+        this.client = client;
+        this.bindings = new ManagementBindings(this);
+    }
+
+    /**
+     * Carries out a request. Requests are handed over one after the other, each when the one before was answered.
+     *
+     * @param request a whole message as it came
+     * @param answer given the whole response, on the connection's loop, now or later; once
+     * @throws AmqpException SYNTAX_ERROR when it is no request at all, ACCESS_REFUSED when the user may not do this: RabbitMQ's
+     *     clients expect their session to end then
+     */
+    public void request(byte[] request, Consumer<byte[]> answer) {
+        ManagementRequest asked = ManagementRequest.read(request);
+        ManagementAnswer response = new ManagementAnswer(asked.id(), answer);
+        answering(response, () -> carryOut(asked, response));
+    }
+
+    private void carryOut(ManagementRequest request, ManagementAnswer answer) {
+        List<String> path = request.path();
+        String name = path.size() > 2 ? ManagementRequest.decoded(path.get(2)) : "";
+        switch (request.method() + " " + route(path)) {
+            case "GET /queues/*" -> describe(name, answer);
+            case "PUT /queues/*" -> declareQueue(name, request, answer);
+            case "DELETE /queues/*" -> deleteQueue(name, answer);
+            case "DELETE /queues/*/messages" -> purge(name, answer);
+            case "PUT /exchanges/*" -> declareExchange(name, request, answer);
+            case "DELETE /exchanges/*" -> deleteExchange(name, answer);
+            case "GET /bindings" -> bindings.list(request.parameters(), answer);
+            case "POST /bindings" -> bindings.bind(request, answer);
+            case "DELETE /bindings/*" -> bindings.unbind(path.get(2), answer);
+            case "PUT /auth/tokens" -> client.replaceToken(request.secret(), answer::done);
+            default ->
+                throw new ManagementException(
+                        ManagementAnswer.NOT_FOUND,
+                        "unknown management request: " + request.method() + " " + String.join("/", path));
+        }
+    }
+
+    /** A path with an asterisk where it names something. */
+    private static String route(List<String> path) {
+        StringBuilder route = new StringBuilder();
+        for (int i = 1; i < path.size(); i++) {
+            route.append('/').append(i == 2 && !path.get(1).equals("auth") ? "*" : path.get(i));
+        }
+        return route.toString();
+    }
+
+    // Queues.
+
+    private QueueRecord requireQueue(String name) {
+        QueueRecord queue = vhost.queue(name);
+        if (queue == null) {
+            throw noQueue(name);
+        }
+        return queue;
+    }
+
+    private ManagementException noQueue(String name) {
+        return new ManagementException(
+                ManagementAnswer.NOT_FOUND, "no queue '" + name + "' in vhost '" + vhost.name() + "'");
+    }
+
+    private void describe(String name, ManagementAnswer answer) {
+        if (!ReplyAddresses.isReplyName(name)) {
+            describe(requireQueue(name), ManagementAnswer.OK, answer);
+            return;
+        }
+        // Who is to answer may ask whether somebody still waits for that.
+        context.broker().replies().ask(context.loop(), name, awaiting(answer, waits -> {
+            if (!waits) {
+                throw noQueue(name);
+            }
+            answer.send(
+                    ManagementAnswer.OK, out -> write(name, false, true, true, "classic", FieldTable.EMPTY, 0, 1, out));
+        }));
+    }
+
+    private void describe(QueueRecord queue, int status, ManagementAnswer answer) {
+        queue.port().stat(context.loop(), awaiting(answer, reply -> {
+            QueueStat stat = reply.orThrow(queue);
+            answer.send(
+                    status,
+                    out -> write(
+                            queue.name(),
+                            queue.durable(),
+                            queue.autoDelete(),
+                            queue.isExclusive(),
+                            queue.settings().quorum() ? "quorum" : "classic",
+                            queue.arguments(),
+                            stat.ready(),
+                            stat.consumers(),
+                            out));
+        }));
+    }
+
+    private void write(
+            String name,
+            boolean durable,
+            boolean autoDelete,
+            boolean exclusive,
+            String type,
+            FieldTable arguments,
+            int messages,
+            int consumers,
+            ByteBuf out) {
+        String node = context.serverProperties().text("node");
+        MapSection map = new MapSection();
+        ValueWriter.string(map.string("name"), name);
+        ValueWriter.string(map.string("vhost"), vhost.name());
+        ValueWriter.truth(map.string("durable"), durable);
+        ValueWriter.truth(map.string("auto_delete"), autoDelete);
+        ValueWriter.truth(map.string("exclusive"), exclusive);
+        ValueWriter.string(map.string("type"), type);
+        MapWriter.map(arguments, map.string("arguments"));
+        ValueWriter.string(map.string("leader"), node);
+        ValueWriter.strings(map.string("replicas"), node == null ? List.of() : List.of(node));
+        ValueWriter.ulong(map.string("message_count"), messages);
+        ValueWriter.uint(map.string("consumer_count"), consumers);
+        map.write(out);
+    }
+
+    private void declareQueue(String name, ManagementRequest request, ManagementAnswer answer) {
+        request.requireFields(Set.of("durable", "exclusive", "auto_delete", ARGUMENTS));
+        boolean durable = request.field("durable", Boolean.class, true);
+        boolean exclusive = request.field("exclusive", Boolean.class, false);
+        boolean autoDelete = request.field("auto_delete", Boolean.class, false);
+        FieldTable arguments = request.field(ARGUMENTS, FieldTable.class, FieldTable.EMPTY);
+        if (name.isEmpty()) {
+            throw new ManagementException(ManagementAnswer.BAD_REQUEST, "declare queue with empty name not allowed");
+        }
+        requireNotReserved("queue", requireName(name));
+        requireText(arguments, "x-dead-letter-exchange");
+        authorization().requireQueueDeclaration(name, arguments);
+        context.broker().counters().events().count(NodeCounters.Event.QUEUE_DECLARED);
+        Command command = new Command.DeclareQueue(
+                vhost.name(),
+                name,
+                durable,
+                exclusive,
+                autoDelete,
+                vhost.withQueueType(arguments, durable, exclusive, autoDelete),
+                context.id());
+        Receiver<Command> submit = declaration -> change(
+                declaration,
+                ManagementAnswer.CONFLICT,
+                answer,
+                outcome -> describe(
+                        requireQueue(name),
+                        outcome.changes().isEmpty() ? ManagementAnswer.OK : ManagementAnswer.CREATED,
+                        answer));
+        EvictionWait wait = EvictionWait.before(context.broker(), vhost, name);
+        if (wait == null) {
+            submit.receive(command);
+        } else {
+            wait.delay(context.loop(), command, awaiting(answer, submit));
+        }
+    }
+
+    private void deleteQueue(String name, ManagementAnswer answer) {
+        authorization().requireQueue(Operation.CONFIGURE, requireName(name));
+        QueueRecord queue = vhost.queue(name);
+        if (queue == null) {
+            count(0, answer);
+            return;
+        }
+        queue.requireAccess(context.id());
+        QueueDeleter.delete(
+                context.broker(),
+                context.loop(),
+                queue,
+                DeleteRequest.by(client.user().name()),
+                awaiting(answer, reply -> {
+                    int ready = reply.orThrow();
+                    context.listener().removed(queue, "deleted", ready);
+                    count(ready, answer);
+                }));
+    }
+
+    private void purge(String name, ManagementAnswer answer) {
+        authorization().requireQueue(Operation.READ, name);
+        QueueRecord queue = requireQueue(name).requireAccess(context.id());
+        queue.port().purge(context.loop(), awaiting(answer, reply -> {
+            int purged = reply.orThrow(queue);
+            context.listener().removed(queue, "purged", purged);
+            count(purged, answer);
+        }));
+    }
+
+    private static void count(int messages, ManagementAnswer answer) {
+        MapSection map = new MapSection();
+        ValueWriter.ulong(map.string("message_count"), messages);
+        answer.send(ManagementAnswer.OK, map::write);
+    }
+
+    // Exchanges.
+
+    private void declareExchange(String name, ManagementRequest request, ManagementAnswer answer) {
+        request.requireFields(Set.of("type", "durable", "auto_delete", "internal", ARGUMENTS));
+        FieldTable arguments = request.field(ARGUMENTS, FieldTable.class, FieldTable.EMPTY);
+        Command declare = new Command.DeclareExchange(
+                vhost.name(),
+                requireNamed(name),
+                request.text("type", "direct"),
+                request.field("durable", Boolean.class, true),
+                request.field("auto_delete", Boolean.class, false),
+                request.field("internal", Boolean.class, false),
+                arguments,
+                context.id());
+        if (vhost.exchange(name) == null) {
+            requireNotReserved("exchange", name);
+        }
+        requireText(arguments, "alternate-exchange");
+        authorization().requireExchangeDeclaration(name, arguments);
+        change(declare, ManagementAnswer.CONFLICT, answer, outcome -> answer.done());
+    }
+
+    private void deleteExchange(String name, ManagementAnswer answer) {
+        requireNotReserved("exchange", requireNamed(name));
+        authorization().requireExchange(Operation.CONFIGURE, name);
+        ExchangeRecord exchange = vhost.exchange(name);
+        Command delete = new Command.DeleteExchange(vhost.name(), name, false);
+        change(delete, ManagementAnswer.BAD_REQUEST, answer, outcome -> {
+            context.listener().removed(exchange);
+            answer.done();
+        });
+    }
+
+    // Names.
+
+    /** An exchange that has a name. */
+    static String requireNamed(String exchange) {
+        if (exchange.isEmpty()) {
+            throw new ManagementException(
+                    ManagementAnswer.FORBIDDEN, "operation not permitted on the default exchange");
+        }
+        return requireName(exchange);
+    }
+
+    static String requireName(String name) {
+        if (name.indexOf('\n') >= 0 || name.indexOf('\r') >= 0) {
+            throw new ManagementException(
+                    ManagementAnswer.BAD_REQUEST,
+                    "Bad name '" + name + "': line feed and carriage return characters not allowed");
+        }
+        return requireShort(name);
+    }
+
+    /** A name or a key that can be written down. */
+    static String requireShort(String text) {
+        if (!ShortString.fits(text)) {
+            throw new ManagementException(ManagementAnswer.BAD_REQUEST, "a name or key must be at most 255 bytes long");
+        }
+        return text;
+    }
+
+    /** An argument that names an exchange, if it is there. */
+    private static void requireText(FieldTable arguments, String name) {
+        if (arguments.has(name) && arguments.text(name) == null) {
+            throw new ManagementException(ManagementAnswer.BAD_REQUEST, "invalid type for arg '" + name + "'");
+        }
+    }
+
+    private void requireNotReserved(String kind, String name) {
+        if (name.startsWith("amq.")) {
+            throw new ManagementException(
+                    ManagementAnswer.FORBIDDEN,
+                    kind + " '" + name + "' in vhost '" + vhost.name() + "' starts with reserved prefix 'amq.'");
+        }
+    }
+
+    // What the broker is asked.
+
+    VirtualHost vhost() {
+        return vhost;
+    }
+
+    ConnectionContext context() {
+        return context;
+    }
+
+    /** What the user may do at this moment. */
+    Authorization authorization() {
+        return Authorization.now(context.broker().catalog(), vhost, client.user());
+    }
+
+    /**
+     * Has the catalog changed.
+     *
+     * @param conflict the status when it is refused as it does not fit to what is there
+     * @param then done when it is
+     */
+    void change(Command command, int conflict, ManagementAnswer answer, Consumer<CatalogLog.Outcome> then) {
+        Receiver<CatalogLog.Outcome> made = awaiting(answer, outcome -> {
+            AmqpException failure = outcome.failure();
+            if (failure == null) {
+                then.accept(outcome);
+            } else {
+                answer.refuse(status(failure, conflict), String.valueOf(failure.getMessage()));
+            }
+        });
+        context.broker()
+                .commands()
+                .submit(context.loop(), command, client.user().name(), true, made);
+    }
+
+    /** Receives what another loop answers, on which the client's answer depends. */
+    <M> Receiver<M> awaiting(ManagementAnswer answer, Receiver<M> receiver) {
+        return message -> {
+            try {
+                answering(answer, () -> receiver.receive(message));
+            } catch (RuntimeException | Error e) {
+                context.loop().survived(e);
+                answer.refuse(ManagementAnswer.INTERNAL_ERROR, "INTERNAL_ERROR");
+            }
+        };
+    }
+
+    /** Does something that may be refused, which is an answer, too; unless the user may not do it. */
+    private static void answering(ManagementAnswer answer, Runnable action) {
+        try {
+            action.run();
+        } catch (ManagementException e) {
+            answer.refuse(e.status(), String.valueOf(e.getMessage()));
+        } catch (AmqpException e) {
+            if (e.reply() == ReplyCode.ACCESS_REFUSED) {
+                throw e;
+            }
+            answer.refuse(status(e, ManagementAnswer.BAD_REQUEST), String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static int status(AmqpException failure, int conflict) {
+        if (failure instanceof NoQuorumException || failure instanceof QueueUnreachableException) {
+            return ManagementAnswer.UNAVAILABLE;
+        } else if (failure instanceof LimitException) {
+            return ManagementAnswer.FORBIDDEN;
+        }
+        return switch (failure.reply()) {
+            case PRECONDITION_FAILED -> conflict;
+            case INTERNAL_ERROR -> ManagementAnswer.INTERNAL_ERROR;
+            default -> ManagementAnswer.BAD_REQUEST;
+        };
+    }
+}

@@ -1,0 +1,214 @@
+package io.jumpmq.session.amqp10.message;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.session.amqp10.types.ListFields;
+import io.jumpmq.session.amqp10.types.MapSection;
+import io.jumpmq.session.amqp10.types.TypeCode;
+import io.jumpmq.session.amqp10.types.ValueWriter;
+import io.jumpmq.session.amqp10.types.Values;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.MessageProperties;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Messages of AMQP 1.0 (part 3, section 3.2). The sections before the body are an {@link Amqp10Header}, body and footer are the
+ * body. The bare message, which is all from its properties on, leaves byte for byte as it came.
+ */
+public final class Amqp10Format implements MessageFormat {
+    /** The only one. */
+    public static final Amqp10Format INSTANCE = new Amqp10Format();
+
+    /** What the sections header and message-annotations take beside names and values, at most. In bytes. */
+    private static final int FRAME = 128;
+
+    /** No kind of body, or no position. */
+    private static final int NONE = -1;
+
+    private static final byte[] NOTHING = {};
+
+    private Amqp10Format() {}
+
+    /**
+     * A message as its publisher's transfers brought it.
+     *
+     * @param to where it wants to go, for a link without a target; null: it does not say
+     * @param subject its routing key, for a link whose address has none; null: it does not say
+     * @param userId who its publisher says to be; null: it does not say
+     */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    public record Published(
+            MessageHeader header,
+            byte[] body,
+            @Nullable String to,
+            @Nullable String subject,
+            @Nullable String userId) {}
+
+    /**
+     * Takes apart what transfers brought.
+     *
+     * @throws AmqpException SYNTAX_ERROR when that is no message
+     */
+    public static Published read(ByteBuf encoded) {
+        try {
+            return read(encoded, new Sections(encoded));
+        } catch (IndexOutOfBoundsException e) {
+            throw Values.malformed("truncated message section");
+        }
+    }
+
+    private static Published read(ByteBuf encoded, Sections sections) {
+        Boolean durable = null;
+        Long priority = null;
+        Long timeToLive = null;
+        if (sections.is(Sections.HEADER)) {
+            ListFields fields = new ListFields(sections.in());
+            durable = fields.truth();
+            priority = fields.unsigned(0xff);
+            timeToLive = fields.unsigned(TimeToLive.MAX);
+            fields.truth(); // First acquirer and delivery count are for the broker to say.
+            fields.unsigned(Long.MAX_VALUE);
+            fields.end();
+            sections.next();
+        }
+        if (sections.is(Sections.DELIVERY_ANNOTATIONS)) {
+            sections.skip(); // They are for the next hop, which is here.
+        }
+        int kept = sections.start();
+        int annotationsMap = NONE;
+        if (sections.is(Sections.MESSAGE_ANNOTATIONS)) {
+            annotationsMap = sections.in().readerIndex();
+            sections.checkMap();
+        }
+        byte[] rewritten = NOTHING;
+        if (durable == null) {
+            kept = sections.start();
+            rewritten = BrokerAnnotations.durableOmitted(
+                    annotationsMap == NONE ? null : encoded.slice(annotationsMap, kept - annotationsMap));
+        }
+        PropertiesSection properties = PropertiesSection.NONE;
+        if (sections.is(Sections.PROPERTIES)) {
+            properties = PropertiesSection.read(sections.in());
+            sections.next();
+        }
+        if (sections.is(Sections.APPLICATION_PROPERTIES)) {
+            sections.checkMap();
+        }
+        int body = sections.start();
+        boolean persistent = !Boolean.FALSE.equals(durable); // Only an explicit false gives up surviving a restart.
+        ByteBuf header =
+                Amqp10Header.begin(persistent, priority, timeToLive, sections.body(), rewritten.length + body - kept);
+        header.writeBytes(rewritten).writeBytes(encoded, kept, body - kept);
+        byte[] userId = properties.userId();
+        return new Published(
+                new Amqp10Header(header.array()),
+                ByteBufUtil.getBytes(encoded, body, encoded.writerIndex() - body),
+                properties.to(),
+                properties.subject(),
+                userId == null ? null : new String(userId, UTF_8));
+    }
+
+    /** What transfers to a client carry of a message in this format that comes to it for the first time. */
+    public static ByteBuffer encode(Message message) {
+        return beforeBody(message, 0, 0, new MapSection(), message.body().length)
+                .writeBytes(message.body())
+                .nioBuffer();
+    }
+
+    /** As {@link #encode}, without the message's body, which follows as it is. */
+    public static byte[] encodeBeforeBody(Message message) {
+        return ByteBufUtil.getBytes(beforeBody(message, 0, 0, new MapSection(), 0));
+    }
+
+    /**
+     * As {@link #encodeBeforeBody(Message)}, of one that has been delivered before.
+     *
+     * @param counts whether annotations say how often
+     */
+    public static byte[] encodeBeforeBody(Message message, Delivery delivery, boolean counts) {
+        MapSection annotations = new MapSection();
+        if (counts) {
+            long returns = delivery.returns();
+            annotations
+                    .symbol(BrokerAnnotations.ACQUIRED_COUNT)
+                    .writeByte(TypeCode.LONG)
+                    .writeLong(returns);
+            annotations
+                    .symbol(BrokerAnnotations.DELIVERY_COUNT)
+                    .writeByte(TypeCode.LONG)
+                    .writeLong(returns);
+        }
+        return ByteBufUtil.getBytes(
+                beforeBody(message, delivery.acquiredCount(), delivery.deliveryCount(), annotations, 0));
+    }
+
+    private static ByteBuf beforeBody(
+            Message message, int acquiredCount, int deliveryCount, MapSection annotations, int room) {
+        Amqp10Header header = (Amqp10Header) message.header();
+        ValueWriter.string(annotations.symbol(BrokerAnnotations.EXCHANGE), message.exchange());
+        ValueWriter.text(annotations.symbol(BrokerAnnotations.ROUTING_KEY), message.routingKey());
+        ByteBuf out = Unpooled.buffer(
+                FRAME + message.exchange().length() + message.routingKey().length + header.encoded().length + room);
+        header.write(acquiredCount == 0, deliveryCount, annotations, out);
+        return out;
+    }
+
+    @Override
+    public int number() {
+        return 1;
+    }
+
+    @Override
+    public MessageHeader header(byte[] encoded) {
+        return new Amqp10Header(encoded);
+    }
+
+    @Override
+    public Message message(String exchange, byte[] routingKey, MessageProperties properties, byte[] payload) {
+        String type = properties.type();
+        int body = Amqp10Header.ENCODED_BODY.equals(type) ? bodyOf(payload) : NONE;
+        return body == NONE
+                ? new Message(exchange, routingKey, Amqp10Header.of(properties, type, Sections.DATA), data(payload))
+                : new Message(exchange, routingKey, Amqp10Header.of(properties, null, body), payload);
+    }
+
+    /** Which kind of body these bytes are the sections of; NONE if they are something else. */
+    private static int bodyOf(byte[] bytes) {
+        try {
+            return new Sections(bytes, 0).body();
+        } catch (AmqpException | IndexOutOfBoundsException e) {
+            return NONE;
+        }
+    }
+
+    private static byte[] data(byte[] payload) {
+        ByteBuf out = Unpooled.buffer(payload.length + Long.BYTES);
+        ValueWriter.section(out, Sections.DATA);
+        ValueWriter.binary(out, payload);
+        return ByteBufUtil.getBytes(out);
+    }
+
+    /** The bytes of all data; any other body as it is encoded. */
+    @Override
+    public byte[] payload(byte[] body) {
+        Sections sections = new Sections(body, 0);
+        if (!sections.is(Sections.DATA)) {
+            return body;
+        }
+        ByteBuf out = Unpooled.buffer(body.length);
+        while (sections.is(Sections.DATA)) {
+            ByteBuf in = sections.in();
+            out.writeBytes(in, Values.length(in, Values.type(in)));
+            sections.next();
+        }
+        return ByteBufUtil.getBytes(out);
+    }
+}

@@ -1,0 +1,466 @@
+package io.jumpmq.session.amqp10.message;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.session.amqp10.types.FieldTableWriter;
+import io.jumpmq.session.amqp10.types.Ids;
+import io.jumpmq.session.amqp10.types.MapSection;
+import io.jumpmq.session.amqp10.types.MapWriter;
+import io.jumpmq.session.amqp10.types.Percent;
+import io.jumpmq.session.amqp10.types.TypeCode;
+import io.jumpmq.session.amqp10.types.ValueWriter;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
+import io.jumpmq.value.ShortString;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a message says before its body. Encoded: flags, priority and time to live (1, 1 and 4 bytes), which the section "header"
+ * has brought, and the sections message-annotations, properties and application-properties as they came.
+ *
+ * <p>In other protocols its headers are its application properties, and those annotations that begin with {@code x-}. The rules are
+ * RabbitMQ's (mc_amqpl).
+ */
+public final class Amqp10Header extends MessageHeader {
+    /** The type, in AMQP 0-9-1, of messages whose payload are the sections of a body. */
+    static final String ENCODED_BODY = "amqp-1.0";
+
+    private static final int DURABLE = 1;
+    private static final int PRIORITY = 2;
+    private static final int TIME_TO_LIVE = 4;
+
+    /** It is a dead letter: nobody is the first to acquire it. */
+    private static final int DEAD = 8;
+
+    /** The upper bits: which kind of body follows, from {@link Sections#DATA} on. */
+    private static final int BODY_SHIFT = 4;
+
+    /** Where the sections begin. */
+    private static final int FIXED = 6;
+
+    /** For what is written without being known before. In bytes. */
+    private static final int ROOM = 250;
+
+    private static final int PERSISTENT = 2;
+
+    // Annotations, and what they are called as headers.
+    private static final String X = "x-";
+    private static final String DEATHS = "x-opt-deaths";
+    private static final String DEATHS_HEADER = "x-death";
+    private static final String COPIES = "x-cc";
+    private static final String COPIES_HEADER = "CC";
+    private static final String TYPE = "x-basic-type";
+
+    private static final Set<String> ROUTING_HEADERS = Set.of(COPIES_HEADER, "BCC");
+
+    Amqp10Header(byte[] encoded) {
+        super(
+                encoded,
+                has(encoded, DURABLE),
+                namesCopies(encoded) && hasAnnotation(encoded, COPIES),
+                has(encoded, PRIORITY) ? Byte.toUnsignedInt(encoded[1]) : 0,
+                has(encoded, TIME_TO_LIVE) ? timeToLive(encoded) : NEVER);
+    }
+
+    private static boolean has(byte[] encoded, int flag) {
+        return (encoded[0] & flag) != 0;
+    }
+
+    private static long timeToLive(byte[] encoded) {
+        return Unpooled.wrappedBuffer(encoded).getUnsignedInt(2);
+    }
+
+    /** Whether the annotation may be there: its name is. */
+    private static boolean namesCopies(byte[] encoded) {
+        for (int i = FIXED; i <= encoded.length - COPIES.length(); i++) {
+            if (encoded[i] == 'x' && encoded[i + 1] == '-' && encoded[i + 2] == 'c' && encoded[i + 3] == 'c') {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean hasAnnotation(byte[] encoded, String name) {
+        Sections sections = new Sections(encoded, FIXED);
+        return sections.is(Sections.MESSAGE_ANNOTATIONS) && MapSection.seek(sections.in(), name);
+    }
+
+    /** The flag that consumers see, which is the publisher's: a persistent message need not have it. */
+    private boolean durable() {
+        return persistent() && !hasAnnotation(encoded(), BrokerAnnotations.DURABLE_OMITTED);
+    }
+
+    /**
+     * Begins an encoded header; its sections follow.
+     *
+     * @param body which kind of body it is for
+     * @param sectionBytes how many there will be of these, about
+     */
+    static ByteBuf begin(
+            boolean durable, @Nullable Long priority, @Nullable Long timeToLive, int body, int sectionBytes) {
+        int flags = (durable ? DURABLE : 0)
+                | (priority == null ? 0 : PRIORITY)
+                | (timeToLive == null ? 0 : TIME_TO_LIVE)
+                | (body - Sections.DATA) << BODY_SHIFT;
+        ByteBuf out = Unpooled.buffer(FIXED + sectionBytes);
+        out.writeByte(flags).writeByte(priority == null ? 0 : priority.intValue());
+        return out.writeInt(timeToLive == null ? 0 : timeToLive.intValue());
+    }
+
+    /**
+     * One that says what a message of another protocol does.
+     *
+     * @param type what that one calls its body; null if this one tells as well
+     * @param body which kind of body it is for
+     */
+    static Amqp10Header of(MessageProperties properties, @Nullable String type, int body) {
+        MapSection annotations = new MapSection();
+        MapSection application = new MapSection();
+        FieldTable headers = properties.headers();
+        List<Death> deaths = headers == null ? List.of() : Death.read(headers.get(DEATHS_HEADER));
+        if (headers != null) {
+            add(headers, deaths, annotations, application);
+        }
+        if (type != null) {
+            ValueWriter.string(annotations.symbol(TYPE), type);
+        }
+        Integer mode = properties.deliveryMode();
+        Integer priority = properties.priority();
+        String expiration = properties.expiration();
+        ByteBuf out = begin(
+                mode != null && mode == PERSISTENT,
+                priority == null ? null : priority.longValue(),
+                expiration == null ? null : TimeToLive.of(expiration),
+                body,
+                ROOM);
+        out.setByte(0, out.getByte(0) | (deaths.isEmpty() ? 0 : DEAD));
+        annotations.write(Sections.MESSAGE_ANNOTATIONS, out);
+        PropertiesSection.write(properties, out);
+        application.write(Sections.APPLICATION_PROPERTIES, out);
+        return new Amqp10Header(ByteBufUtil.getBytes(out));
+    }
+
+    /**
+     * Adds headers to the sections in which they belong. What is left out: lists and maps, which application properties must not
+     * hold, and those whose names mean something else as annotations.
+     */
+    private static void add(FieldTable headers, List<Death> deaths, MapSection annotations, MapSection application) {
+        if (!deaths.isEmpty()) {
+            Death.write(deaths, annotations.symbol(DEATHS));
+        }
+        MapWriter.forEach(headers, (name, value) -> {
+            boolean isCollection = MapWriter.isCollection(value);
+            if (name.equals(COPIES_HEADER) && isCollection) {
+                MapWriter.value(value, annotations.symbol(COPIES));
+            } else if (name.equals(headerOf(name))) {
+                MapWriter.value(value, annotations.symbol(name));
+            } else if (isCollection || name.startsWith(X)) {
+                MapWriter.skip(value);
+            } else {
+                MapWriter.value(value, application.string(name));
+            }
+        });
+    }
+
+    @Override
+    public MessageFormat format() {
+        return Amqp10Format.INSTANCE;
+    }
+
+    /** The value of one of the sections; null if it is not there. */
+    private @Nullable ByteBuf section(int wanted) {
+        Sections sections = new Sections(encoded(), FIXED);
+        while (!sections.isEnd() && !sections.is(wanted)) {
+            sections.skip();
+        }
+        return sections.isEnd() ? null : sections.in();
+    }
+
+    private PropertiesSection propertiesSection() {
+        ByteBuf section = section(Sections.PROPERTIES);
+        return section == null ? PropertiesSection.NONE : PropertiesSection.read(section);
+    }
+
+    @Override
+    public @Nullable Long timestamp() {
+        Long millis = propertiesSection().creationTime();
+        return millis == null ? null : Math.floorDiv(millis, 1000L);
+    }
+
+    @Override
+    public @Nullable String messageId() {
+        return Ids.text(propertiesSection().messageId());
+    }
+
+    @Override
+    public @Nullable String correlationId() {
+        return Ids.text(propertiesSection().correlationId());
+    }
+
+    @Override
+    public @Nullable String groupId() {
+        return propertiesSection().groupId();
+    }
+
+    @Override
+    public FieldTable headers() {
+        return headers(name -> true);
+    }
+
+    @Override
+    public @Nullable Object header(String name) {
+        return headers(name::equals).get(name);
+    }
+
+    /** Which headers somebody wants to know. */
+    private interface Wanted {
+        boolean includes(String name);
+    }
+
+    private FieldTable headers(Wanted wanted) {
+        FieldTableWriter writer = new FieldTableWriter();
+        ByteBuf application = section(Sections.APPLICATION_PROPERTIES);
+        if (application != null) {
+            writer.add(application, name -> wanted.includes(name) && !isReserved(name) ? name : null);
+        }
+        ByteBuf annotations = section(Sections.MESSAGE_ANNOTATIONS);
+        if (annotations != null) {
+            writer.add(annotations, annotation -> {
+                String name = headerOf(annotation);
+                return name != null && wanted.includes(name) ? name : null;
+            });
+        }
+        FieldTable headers = writer.table();
+        if (!headers.has(DEATHS_HEADER)) {
+            return headers;
+        }
+        List<FieldTable> deaths = Death.read(headers.get(DEATHS_HEADER)).stream()
+                .map(Death::table)
+                .toList();
+        return headers.with(DEATHS_HEADER, deaths);
+    }
+
+    /**
+     * Whether the broker would misread an application property of this name. CC and BCC are data like any other, unless the
+     * annotation x-cc makes routing look at these headers.
+     */
+    private boolean isReserved(String name) {
+        return name.equals(DEATHS_HEADER) || (mayHaveCopies() && ROUTING_HEADERS.contains(name));
+    }
+
+    /** What an annotation is called as a header; null for those that are none, and those that tell what is told elsewhere. */
+    public static @Nullable String headerOf(String annotation) {
+        return switch (annotation) {
+            case DEATHS -> DEATHS_HEADER;
+            case COPIES -> COPIES_HEADER;
+            case DEATHS_HEADER, BrokerAnnotations.EXCHANGE, BrokerAnnotations.ROUTING_KEY -> null;
+            default -> annotation.startsWith(X) && !annotation.startsWith("x-basic-") ? annotation : null;
+        };
+    }
+
+    /** The other way round. */
+    private static String annotationOf(String header) {
+        return switch (header) {
+            case DEATHS_HEADER -> DEATHS;
+            case COPIES_HEADER -> COPIES;
+            default -> header;
+        };
+    }
+
+    @Override
+    public MessageProperties properties() {
+        PropertiesSection section = propertiesSection();
+        Map<String, Object> more = new HashMap<>();
+        String messageId = shortId(section.messageId(), "x-message-id", more);
+        String correlationId = shortId(section.correlationId(), "x-correlation-id", more);
+        FieldTable headers = more.isEmpty() ? headers() : headers().with(more);
+        byte[] encoded = encoded();
+        return new MessageProperties(
+                fitting(section.contentType()),
+                fitting(section.contentEncoding()),
+                headers.isEmpty() ? null : headers,
+                durable() ? PERSISTENT : 1,
+                has(encoded, PRIORITY) ? priority() : null,
+                correlationId,
+                queueOf(section.replyTo()),
+                has(encoded, TIME_TO_LIVE) ? String.valueOf(expirationMillis()) : null,
+                messageId,
+                timestamp(),
+                type(),
+                userOf(section.userId()),
+                fitting(section.groupId()),
+                null);
+    }
+
+    private @Nullable String type() {
+        if (encoded()[0] >>> BODY_SHIFT != 0) {
+            return ENCODED_BODY;
+        }
+        FieldTableWriter writer = new FieldTableWriter();
+        ByteBuf annotations = section(Sections.MESSAGE_ANNOTATIONS);
+        if (annotations != null) {
+            writer.add(annotations, name -> name.equals(TYPE) ? name : null);
+        }
+        return fitting(writer.table().text(TYPE));
+    }
+
+    /** An id as a short string; what cannot be one becomes a header. */
+    private static @Nullable String shortId(@Nullable Object id, String header, Map<String, Object> headers) {
+        String text = id instanceof byte[] ? null : fitting(Ids.text(id));
+        if (id != null && text == null) {
+            headers.put(header, id);
+        }
+        return text;
+    }
+
+    /** What fits into a short string; null for anything longer. */
+    private static @Nullable String fitting(@Nullable String text) {
+        return text != null && ShortString.fits(text) ? text : null;
+    }
+
+    /** Answers go to queues by their names in other protocols. */
+    private static @Nullable String queueOf(@Nullable String address) {
+        if (address == null || !address.startsWith(PropertiesSection.QUEUES)) {
+            return fitting(address);
+        }
+        try {
+            return fitting(Percent.decode(address.substring(PropertiesSection.QUEUES.length())));
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
+    }
+
+    private static @Nullable String userOf(byte @Nullable [] userId) {
+        return userId != null && ByteBufUtil.isText(Unpooled.wrappedBuffer(userId), UTF_8)
+                ? fitting(new String(userId, UTF_8))
+                : null;
+    }
+
+    /** Sets an annotation: application properties belong to the bare message, which must not change. */
+    @Override
+    public MessageHeader with(String name, long value) {
+        MapSection annotations = new MapSection();
+        if (value == (int) value) {
+            annotations.symbol(name).writeByte(TypeCode.INT).writeInt((int) value);
+        } else {
+            annotations.symbol(name).writeByte(TypeCode.LONG).writeLong(value);
+        }
+        return with(annotations, Set.of(name), encoded()[0]);
+    }
+
+    @Override
+    public MessageHeader with(String name, String value) {
+        MapSection annotations = new MapSection();
+        ValueWriter.string(annotations.symbol(name), value);
+        return with(annotations, Set.of(name), encoded()[0]);
+    }
+
+    @Override
+    public MessageHeader without(String name) {
+        return with(new MapSection(), Set.of(name), encoded()[0]);
+    }
+
+    @Override
+    public MessageHeader ofDeadLetter(Map<String, ? extends @Nullable Object> changes, long diedMillis) {
+        Set<String> replaced = new HashSet<>();
+        Map<String, Object> added = new HashMap<>();
+        changes.forEach((name, value) -> {
+            replaced.add(annotationOf(name));
+            if (value != null) {
+                added.put(name, value);
+            }
+        });
+        FieldTable headers = FieldTable.of(added);
+        List<Death> former = formerDeaths();
+        List<Death> deaths = new ArrayList<>();
+        for (Death death : Death.read(headers.get(DEATHS_HEADER))) {
+            deaths.add(deaths.isEmpty() ? death.lastAt(diedMillis) : death.lastAsIn(former));
+        }
+        MapSection annotations = new MapSection();
+        add(headers, deaths, annotations, new MapSection());
+        return with(annotations, replaced, (encoded()[0] & ~TIME_TO_LIVE) | DEAD);
+    }
+
+    /**
+     * The same with other annotations.
+     *
+     * @param map of these, as it is encoded
+     * @param names of these
+     */
+    public Amqp10Header with(ByteBuf map, Set<String> names) {
+        MapSection annotations = new MapSection();
+        annotations.copy(map, Set.of());
+        return with(annotations, names, encoded()[0]);
+    }
+
+    /** @param annotations new ones, which take the place of those that are replaced */
+    private Amqp10Header with(MapSection annotations, Set<String> replaced, int flags) {
+        Sections sections = new Sections(encoded(), FIXED);
+        if (sections.is(Sections.MESSAGE_ANNOTATIONS)) {
+            annotations.copy(sections.in(), replaced);
+            sections.next();
+        }
+        ByteBuf out = Unpooled.buffer(encoded().length + ROOM).writeByte(flags).writeBytes(encoded(), 1, FIXED - 1);
+        annotations.write(Sections.MESSAGE_ANNOTATIONS, out);
+        out.writeBytes(encoded(), sections.start(), encoded().length - sections.start());
+        return new Amqp10Header(ByteBufUtil.getBytes(out));
+    }
+
+    private List<Death> formerDeaths() {
+        FieldTableWriter writer = new FieldTableWriter();
+        ByteBuf annotations = section(Sections.MESSAGE_ANNOTATIONS);
+        if (annotations != null) {
+            writer.add(annotations, name -> name.equals(DEATHS) ? name : null);
+        }
+        return Death.read(writer.table().get(DEATHS));
+    }
+
+    private int failuresBeforeDeath() {
+        return has(encoded(), DEAD) && header(BrokerAnnotations.FAILURES_BEFORE_DEATH) instanceof Long failures
+                ? (int) Math.max(0, Math.min(failures, Integer.MAX_VALUE))
+                : 0;
+    }
+
+    /**
+     * Writes what a client is sent before the body.
+     *
+     * @param deliveryCount failed deliveries from this queue; without any, a dead letter has those from before its death
+     * @param more the broker's own annotations
+     */
+    void write(boolean firstAcquirer, int deliveryCount, MapSection more, ByteBuf out) {
+        ValueWriter.section(out, Sections.HEADER);
+        int list = ValueWriter.begin(out, TypeCode.LIST32);
+        ValueWriter.truth(out, durable());
+        if (has(encoded(), PRIORITY)) {
+            out.writeByte(TypeCode.UBYTE).writeByte(priority());
+        } else {
+            out.writeByte(TypeCode.NULL);
+        }
+        if (has(encoded(), TIME_TO_LIVE)) {
+            ValueWriter.uint(out, expirationMillis());
+        } else {
+            out.writeByte(TypeCode.NULL);
+        }
+        ValueWriter.truth(out, firstAcquirer && !has(encoded(), DEAD));
+        ValueWriter.uint(out, deliveryCount == 0 ? failuresBeforeDeath() : deliveryCount);
+        ValueWriter.end(out, list, 5);
+        Sections sections = new Sections(encoded(), FIXED);
+        if (sections.is(Sections.MESSAGE_ANNOTATIONS)) {
+            more.copy(sections.in(), BrokerAnnotations.NAMES);
+            sections.next();
+        }
+        more.write(Sections.MESSAGE_ANNOTATIONS, out);
+        out.writeBytes(encoded(), sections.start(), encoded().length - sections.start());
+    }
+}

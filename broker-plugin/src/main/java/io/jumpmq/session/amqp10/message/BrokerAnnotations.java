@@ -1,0 +1,67 @@
+package io.jumpmq.session.amqp10.message;
+
+import io.jumpmq.broker.queue.DeadLetter;
+import io.jumpmq.session.amqp10.types.MapSection;
+import io.jumpmq.session.amqp10.types.ValueWriter;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The message annotations that the broker writes: those for consumers, and those that only a stored message has. */
+public final class BrokerAnnotations {
+    /** Where a message was published to. */
+    static final String EXCHANGE = "x-exchange";
+
+    static final String ROUTING_KEY = "x-routing-key";
+
+    /** How often a message has returned to its quorum queue, under the names of RabbitMQ 4.3 and 4.2. */
+    static final String ACQUIRED_COUNT = "x-acquired-count";
+
+    static final String DELIVERY_COUNT = "x-delivery-count";
+
+    /**
+     * Stored only: the publisher left the field durable out, so the message is persistent but is delivered as not durable. Nodes of
+     * earlier releases would misread a new flag of {@link Amqp10Header}, and they ignore annotations with this prefix.
+     */
+    public static final String DURABLE_OMITTED = "x-basic-durable-omitted";
+
+    /** Stored only: how many deliveries of a dead letter had failed in the quorum queue where it died. */
+    public static final String FAILURES_BEFORE_DEATH = DeadLetter.FAILED_DELIVERIES;
+
+    /** No stored value of these reaches a consumer. */
+    static final Set<String> NAMES = Set.of(
+            EXCHANGE,
+            ROUTING_KEY,
+            ACQUIRED_COUNT,
+            DELIVERY_COUNT,
+            DURABLE_OMITTED,
+            FAILURES_BEFORE_DEATH,
+            DeadLetter.PATH);
+
+    private static final byte[] ONLY_DURABLE_OMITTED = withDurableOmitted(new MapSection());
+
+    private BrokerAnnotations() {}
+
+    /**
+     * The section message-annotations with {@link #DURABLE_OMITTED} added. The array may be shared.
+     *
+     * @param map the publisher's annotations; null: it sent none
+     */
+    static byte[] durableOmitted(@Nullable ByteBuf map) {
+        if (map == null) {
+            return ONLY_DURABLE_OMITTED;
+        }
+        MapSection annotations = new MapSection();
+        annotations.copy(map, Set.of(DURABLE_OMITTED));
+        return withDurableOmitted(annotations);
+    }
+
+    private static byte[] withDurableOmitted(MapSection annotations) {
+        ValueWriter.truth(annotations.symbol(DURABLE_OMITTED), true);
+        ByteBuf out = Unpooled.buffer();
+        annotations.write(Sections.MESSAGE_ANNOTATIONS, out);
+        return ByteBufUtil.getBytes(out);
+    }
+}

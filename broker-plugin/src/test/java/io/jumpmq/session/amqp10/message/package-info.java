@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.session.amqp10.message;
+
+import org.jspecify.annotations.NullMarked;
