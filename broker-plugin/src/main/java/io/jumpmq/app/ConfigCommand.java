@@ -5,8 +5,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.jumpmq.app.startup.StartReport;
-import io.jumpmq.cli.Console;
-import io.jumpmq.cli.JumpMqCommand;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.config.SampleFile;
 import io.jumpmq.config.Settings;
 import io.jumpmq.text.TextFile;
@@ -66,7 +66,7 @@ final class ConfigCommand implements Callable<Integer> {
                 settings.ignored().stream().map(key -> key + " has no effect").toList());
         console.print(file + (errors.isEmpty() ? " is valid: " : " is not valid: ") + counted(errors.size(), "error")
                 + ", " + counted(warnings.size(), "warning") + "\n");
-        return errors.isEmpty() ? 0 : JumpMqCommand.USAGE;
+        return errors.isEmpty() ? 0 : ExitCodes.USAGE;
     }
 
     /** The warnings that a start would log are collected, and the rest of its log is dropped. */

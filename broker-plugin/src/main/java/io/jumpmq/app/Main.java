@@ -2,11 +2,12 @@ package io.jumpmq.app;
 
 import ch.qos.logback.classic.Level;
 import io.jumpmq.app.logging.ConsoleLog;
-import io.jumpmq.cli.Console;
-import io.jumpmq.cli.DemoCommand;
 import io.jumpmq.cli.JumpMqCommand;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.ctl.CtlCommand;
 import io.jumpmq.cli.ctl.QueuesCommand;
+import io.jumpmq.cli.demo.DemoCommand;
 import io.jumpmq.cli.perf.PerfCommand;
 import java.security.Security;
 import java.util.LinkedHashMap;
@@ -51,7 +52,7 @@ public final class Main {
         } catch (Error e) {
             console.complain("internal error: " + e);
             e.printStackTrace(console.err());
-            return JumpMqCommand.INTERNAL_ERROR;
+            return ExitCodes.INTERNAL_ERROR;
         }
     }
 

@@ -1,7 +1,7 @@
 package io.jumpmq.app;
 
-import io.jumpmq.cli.Console;
 import io.jumpmq.cli.JumpMqCommand;
+import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.manual.CommandHelp;
 import io.jumpmq.cli.manual.ManPages;
 import io.jumpmq.cli.manual.MarkdownReference;

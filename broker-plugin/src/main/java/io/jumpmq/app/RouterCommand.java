@@ -3,8 +3,8 @@ package io.jumpmq.app;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.app.startup.NodeName;
-import io.jumpmq.cli.Console;
 import io.jumpmq.cli.RouterListCommand;
+import io.jumpmq.cli.common.Console;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Settings;
 import io.jumpmq.gossip.Member;

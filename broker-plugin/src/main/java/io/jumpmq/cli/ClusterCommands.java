@@ -1,6 +1,11 @@
 package io.jumpmq.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cluster.link.ClusterSecret;
@@ -54,7 +59,7 @@ final class ClusterCommands {
             @Mixin Connect connect) {
         JsonNode status = client(connect).get(ManagementClient.path("cluster"));
         console.print(format == Format.json ? Json.pretty(status) : text(status));
-        return status.path("quorum").asBoolean() ? JumpMqCommand.OK : JumpMqCommand.NO;
+        return status.path("quorum").asBoolean() ? ExitCodes.OK : ExitCodes.NO;
     }
 
     @Command(
@@ -81,7 +86,7 @@ final class ClusterCommands {
                 + "  jumpmq server --node-name n1 --cluster-secret-file " + file + "\n"
                 + "Start each other node with an empty data directory; FIRST is the host of the first node:\n"
                 + "  jumpmq server --node-name n2 --cluster-secret-file " + file + " --join FIRST:25672\n");
-        return JumpMqCommand.OK;
+        return ExitCodes.OK;
     }
 
     @Command(
@@ -99,7 +104,7 @@ final class ClusterCommands {
             @Mixin Connect connect) {
         client(connect).post(ManagementClient.path("cluster", "join"), Map.of("contact", contact, "discard", discard));
         console.print("The node has joined. 'jumpmq cluster status' shows all nodes.\n");
-        return JumpMqCommand.OK;
+        return ExitCodes.OK;
     }
 
     @Command(
@@ -117,7 +122,7 @@ final class ClusterCommands {
                 client,
                 client.get(ManagementClient.path("cluster")).path("node").asText(),
                 yes);
-        if (code == JumpMqCommand.OK) {
+        if (code == ExitCodes.OK) {
             console.print(
                     "The node's broker has stopped. To add it to a cluster as a new node, run 'jumpmq cluster join HOST:PORT --discard'.\n");
         }
@@ -142,11 +147,11 @@ final class ClusterCommands {
         console.print(belongings(node, client.get(ManagementClient.path("cluster", "nodes", node, "belongings"))));
         if (!yes && !(console.interactive() && console.confirms("Remove the node and delete its queues?"))) {
             console.print("Nothing was changed. Use --yes to remove the node and delete its queues.\n");
-            return JumpMqCommand.NO;
+            return ExitCodes.NO;
         }
         client.delete(ManagementClient.path("cluster", "nodes", node));
         console.print("Node " + node + " was removed from the cluster.\n");
-        return JumpMqCommand.OK;
+        return ExitCodes.OK;
     }
 
     @Command(
@@ -157,7 +162,7 @@ final class ClusterCommands {
             @Parameters(paramLabel = "NODE", description = "The node's name.") String node, @Mixin Connect connect) {
         client(connect).put(ManagementClient.path("cluster", "leader"), Map.of("name", node));
         console.print("Node " + node + " is now the leader.\n");
-        return JumpMqCommand.OK;
+        return ExitCodes.OK;
     }
 
     static ManagementClient client(Connect connect) {

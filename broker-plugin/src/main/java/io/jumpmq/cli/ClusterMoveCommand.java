@@ -1,8 +1,14 @@
 package io.jumpmq.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.ring.RingArguments;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -90,7 +96,7 @@ final class ClusterMoveCommand implements Callable<Integer> {
                                         Locale.ROOT, "Queue '%s' is on node %s, after %.1f s.%n", name, home, seconds)
                                 : "Queue '" + name + "' is moving to node " + home
                                         + ". 'jumpmq cluster status' shows the progress.\n");
-        return JumpMqCommand.OK;
+        return ExitCodes.OK;
     }
 
     private Map<String, Object> result(String name, String home, boolean isDone, double seconds) {

@@ -1,6 +1,12 @@
 package io.jumpmq.cli;
 
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.RefusedException;
+import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.cli.ring.RingCommands;
+import io.jumpmq.cli.uniformity.UniformityCommand;
 import io.jumpmq.text.Suggestion;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
@@ -33,24 +39,12 @@ import picocli.CommandLine.UnmatchedArgumentException;
         },
         footer = "%n'server', 'ctl' and 'queues' have their own exit codes; see their help.")
 public final class JumpMqCommand {
-    static final int OK = 0;
-    static final int NO = 1;
-
-    /** The exit code after wrong usage. */
-    public static final int USAGE = 2;
-
-    /** The exit code when the broker cannot be reached, or has refused. */
-    public static final int REFUSED = 3;
-
-    /** The exit code after a defect of ours. */
-    public static final int INTERNAL_ERROR = 70;
-
     private JumpMqCommand() {}
 
     /**
      * Runs the command line of this process and returns the exit code.
      *
-     * @param more commands that are not of this package, by name; each is created only if it is needed
+     * @param more additional commands, by name; each is created only if it is needed
      * @param decoded the arguments, as Java has decoded them
      */
     public static int runProcess(Console console, Map<String, Supplier<?>> more, String... decoded) {
@@ -71,7 +65,7 @@ public final class JumpMqCommand {
         CommandLine commandLine = commandLineFor(console, more, arguments);
         if (arguments.length == 0) {
             commandLine.usage(console.err());
-            return USAGE;
+            return ExitCodes.USAGE;
         }
         try {
             int code = commandLine.execute(arguments);
@@ -79,7 +73,7 @@ public final class JumpMqCommand {
             console.flush();
             return code;
         } catch (Console.ClosedOutputException e) {
-            return OK;
+            return ExitCodes.OK;
         }
     }
 
@@ -162,7 +156,7 @@ public final class JumpMqCommand {
                 return unknownCommand(word, command);
             }
         } else if (exception.getArgSpec() == null && exception.getValue() != null) {
-            return unknownCommand(exception.getValue(), command); // That 'help' was asked for.
+            return unknownCommand(exception.getValue(), command); // The argument of 'help'.
         }
         return String.valueOf(exception.getMessage()).lines().findFirst().orElse("invalid usage");
     }
@@ -174,17 +168,17 @@ public final class JumpMqCommand {
 
     private static int fail(Console console, Exception exception) {
         if (exception instanceof Console.ClosedOutputException) {
-            return OK;
+            return ExitCodes.OK;
         } else if (exception instanceof UsageException) {
             console.complain(String.valueOf(exception.getMessage()));
-            return USAGE;
+            return ExitCodes.USAGE;
         } else if (exception instanceof ManagementException || exception instanceof RefusedException) {
             console.complain(String.valueOf(exception.getMessage()));
-            return REFUSED;
+            return ExitCodes.REFUSED;
         }
         console.complain("internal error, please report it: " + exception);
         exception.printStackTrace(console.err());
-        return INTERNAL_ERROR;
+        return ExitCodes.INTERNAL_ERROR;
     }
 
     /** The version that the jar was built as. */

@@ -2,6 +2,10 @@ package io.jumpmq.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import java.util.ArrayList;
@@ -96,7 +100,7 @@ final class PluginsCommand {
         List<JsonNode> plugins = plugins(client, node, compiled(pattern));
         if (formatter.equals("json")) {
             console.print(json(plugins, minimal, verbose));
-            return JumpMqCommand.OK;
+            return ExitCodes.OK;
         }
         if (!quiet && !silent) {
             console.print("Listing plugins with pattern \"" + pattern + "\" ...\n");
@@ -110,7 +114,7 @@ final class PluginsCommand {
         for (JsonNode plugin : plugins) {
             console.print(minimal ? name(plugin) + "\n" : verbose ? described(plugin) : line(plugin, width));
         }
-        return JumpMqCommand.OK;
+        return ExitCodes.OK;
     }
 
     @Command(
@@ -129,7 +133,7 @@ final class PluginsCommand {
             console.print("Plugin " + name
                     + (enabled.contains(name) ? " is enabled on node " : " is not enabled on node ") + node + "\n");
         }
-        return enabled.containsAll(names) ? JumpMqCommand.OK : JumpMqCommand.NO;
+        return enabled.containsAll(names) ? ExitCodes.OK : ExitCodes.NO;
     }
 
     @Command(
@@ -150,7 +154,7 @@ final class PluginsCommand {
         if (!options.quiet) {
             names.forEach(name -> console.print("Plugin " + name + " is built in; there is nothing to enable.\n"));
         }
-        return JumpMqCommand.OK;
+        return ExitCodes.OK;
     }
 
     @Command(
@@ -173,7 +177,7 @@ final class PluginsCommand {
                 console.print("Plugin " + name + " is not part of JumpMQ; there is nothing to disable.\n");
             }
         }
-        return JumpMqCommand.OK;
+        return ExitCodes.OK;
     }
 
     /** The options that setup scripts pass to enable and disable. */

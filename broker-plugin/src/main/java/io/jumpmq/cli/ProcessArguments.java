@@ -2,6 +2,7 @@ package io.jumpmq.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.cli.common.UsageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;

@@ -1,6 +1,10 @@
 package io.jumpmq.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import java.util.ArrayList;
@@ -36,7 +40,7 @@ public final class RouterListCommand implements Callable<Integer> {
     public Integer call() {
         JsonNode routers = ClusterCommands.client(connect).get(ManagementClient.path("routers"));
         console.print(format == Format.json ? Json.pretty(routers) : text(routers));
-        return JumpMqCommand.OK;
+        return ExitCodes.OK;
     }
 
     private static String text(JsonNode routers) {

@@ -2,6 +2,9 @@ package io.jumpmq.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.runtime.Backup;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
@@ -132,10 +135,10 @@ final class StoreBackupCommand implements Callable<Integer> {
             if (!report.isGood()) {
                 console.complain("the copy of node '" + node + "' has damaged data; run 'jumpmq store check "
                         + directory + "' for details");
-                return JumpMqCommand.NO;
+                return ExitCodes.NO;
             }
             console.print("The backup of node '" + node + "' in " + directory + " is complete and verified.\n");
-            return JumpMqCommand.OK;
+            return ExitCodes.OK;
         }
     }
 }

@@ -1,5 +1,10 @@
 package io.jumpmq.cli;
 
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.store.repair.StoreInspection.Finding;
 import io.jumpmq.store.repair.StoreInspection.Report;
@@ -66,7 +71,7 @@ final class StoreCommands {
                 tell(report.findings());
                 console.print(verdict(report));
             }
-            return report.isGood() ? JumpMqCommand.OK : JumpMqCommand.NO;
+            return report.isGood() ? ExitCodes.OK : ExitCodes.NO;
         });
     }
 
@@ -152,7 +157,7 @@ final class StoreCommands {
             Report report = store.check();
             if (report.isGood()) {
                 console.print("Nothing is damaged; nothing was changed.\n");
-                return JumpMqCommand.OK;
+                return ExitCodes.OK;
             }
             tell(report.findings());
             boolean discards =
@@ -160,13 +165,13 @@ final class StoreCommands {
             String action = discards ? "discard the data listed above" : "repair the directory";
             if (!yes && !(console.interactive() && console.confirms("Do you want to " + action + "?"))) {
                 console.print("Nothing was changed. Run again with --yes to " + action + ".\n");
-                return JumpMqCommand.NO;
+                return ExitCodes.NO;
             }
             List<Finding> told = store.repair();
             told.subList(report.findings().size(), told.size()).forEach(more -> console.print(more.what() + "\n"));
             console.print("Repair complete" + (discards ? ": the unreadable data was discarded" : "")
                     + ". The original files are kept with the suffix .damaged.\n");
-            return JumpMqCommand.OK;
+            return ExitCodes.OK;
         });
     }
 
@@ -186,7 +191,7 @@ final class StoreCommands {
                 console.print(
                         dryRun ? "Nothing was changed. Run without --dry-run to migrate.\n" : "Migration complete.\n");
             }
-            return JumpMqCommand.OK;
+            return ExitCodes.OK;
         });
     }
 
@@ -203,7 +208,7 @@ final class StoreCommands {
                     store.markRestored()
                             ? "The directory is marked as restored. Start the node as usual.\n"
                             : "The directory belongs to a standalone node, which needs no mark; nothing was changed.\n");
-            return JumpMqCommand.OK;
+            return ExitCodes.OK;
         });
     }
 
@@ -216,7 +221,7 @@ final class StoreCommands {
             Report report = store.dump((file, offset, size, type, what) ->
                     console.print(file + "\t" + offset + "\t" + size + "\t" + type + "\t" + what + "\n"));
             tell(report.findings());
-            return report.isGood() ? JumpMqCommand.OK : JumpMqCommand.NO;
+            return report.isGood() ? ExitCodes.OK : ExitCodes.NO;
         });
     }
 }

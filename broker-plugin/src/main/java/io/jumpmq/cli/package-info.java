@@ -1,4 +1,4 @@
-/** The commands of {@code jumpmq}, and their output as text and JSON. */
+/** The root command of {@code jumpmq}, and its cluster, store and plugin commands. */
 @NullMarked
 package io.jumpmq.cli;
 

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.cli.CommandLineRun;
-import io.jumpmq.cli.Console;
 import io.jumpmq.cli.JumpMqCommand;
+import io.jumpmq.cli.common.Console;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,9 +3,9 @@ package io.jumpmq.app;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.cli.Console;
-import io.jumpmq.cli.DemoCommand;
 import io.jumpmq.cli.JumpMqCommand;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.demo.DemoCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintWriter;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.jumpmq.cli.Console;
-import io.jumpmq.cli.DemoCommand;
 import io.jumpmq.cli.JumpMqCommand;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.demo.DemoCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintWriter;

@@ -1,8 +1,8 @@
 package io.jumpmq.app;
 
 import io.jumpmq.cli.CommandLineRun;
-import io.jumpmq.cli.Console;
 import io.jumpmq.cli.JumpMqCommand;
+import io.jumpmq.cli.common.Console;
 import io.jumpmq.release.ReleasedList;
 import java.io.InputStream;
 import java.io.OutputStream;

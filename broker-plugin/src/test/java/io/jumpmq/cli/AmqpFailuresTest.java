@@ -3,6 +3,9 @@ package io.jumpmq.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.demo.DemoCommand;
 import io.jumpmq.cli.perf.PerfCommand;
 import java.io.IOException;
 import java.io.InputStream;
@@ -80,36 +83,34 @@ class AmqpFailuresTest {
 
     @Test
     void theDemoReportsAHandshakeTimeoutOfItsEmbeddedBroker() {
-        assertFails("demo", JumpMqCommand.REFUSED, "timed out before the AMQP handshake completed");
+        assertFails("demo", ExitCodes.REFUSED, "timed out before the AMQP handshake completed");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", UNIFORMITY, "perf", "perf --amqp10 --predeclared"})
     void handshakeTimeout(String command) {
         assertFails(
-                command + " --uri " + silentUri(),
-                JumpMqCommand.REFUSED,
-                "timed out before the AMQP handshake completed");
+                command + " --uri " + silentUri(), ExitCodes.REFUSED, "timed out before the AMQP handshake completed");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", UNIFORMITY, "perf"})
     void invalidTimeout(String command) {
         String uri = uri(refusing.getLocalPort()) + "?connection_timeout=soon";
-        assertFails(command + " --uri " + uri, JumpMqCommand.USAGE, "--uri");
+        assertFails(command + " --uri " + uri, ExitCodes.USAGE, "--uri");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", UNIFORMITY})
     void connectionRefused(String command) {
-        assertFails(command + " --uri " + uri(refusing.getLocalPort()), JumpMqCommand.REFUSED, "connection refused");
+        assertFails(command + " --uri " + uri(refusing.getLocalPort()), ExitCodes.REFUSED, "connection refused");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", UNIFORMITY})
     void wrongPassword(String command) {
         try (JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start()) {
-            assertFails(command + " --uri " + uri(broker.port()), JumpMqCommand.REFUSED, "ACCESS_REFUSED");
+            assertFails(command + " --uri " + uri(broker.port()), ExitCodes.REFUSED, "ACCESS_REFUSED");
         }
     }
 
@@ -117,6 +118,6 @@ class AmqpFailuresTest {
     @ValueSource(strings = {"demo", UNIFORMITY})
     void invalidUri(String command) {
         String uri = uri(refusing.getLocalPort()).replace("amqp:", "http:");
-        assertFails(command + " --uri " + uri, JumpMqCommand.USAGE, "--uri must be an AMQP URI");
+        assertFails(command + " --uri " + uri, ExitCodes.USAGE, "--uri must be an AMQP URI");
     }
 }

@@ -2,6 +2,7 @@ package io.jumpmq.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.cli.common.Console;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;

@@ -2,6 +2,7 @@ package io.jumpmq.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.ctl.CtlCommand;
 import io.jumpmq.cli.ctl.QueuesCommand;
 import java.io.ByteArrayInputStream;

@@ -12,6 +12,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.impl.AMQConnection;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.app.TestCertificate;
+import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.ctl.CtlCommand;
 import io.jumpmq.testing.Timeouts;
 import java.io.ByteArrayInputStream;

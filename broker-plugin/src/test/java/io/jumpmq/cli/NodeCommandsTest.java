@@ -11,6 +11,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.ctl.CtlCommand;
 import io.jumpmq.testing.Timeouts;
 import java.io.ByteArrayInputStream;

@@ -2,6 +2,7 @@ package io.jumpmq.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.cli.common.ExitCodes;
 import org.junit.jupiter.api.Test;
 
 /** RabbitMQ setup scripts enable plugins, often before the node starts. */
@@ -20,7 +21,7 @@ class PluginsEnableTest {
     void anyOtherPluginFailsTheCommand() {
         CommandLineRun run = CommandLineRun.of("plugins", "enable", "rabbitmq_management", "rabbitmq_shovel");
 
-        assertThat(run.code()).isEqualTo(JumpMqCommand.USAGE);
+        assertThat(run.code()).isEqualTo(ExitCodes.USAGE);
         assertThat(run.err()).contains("cannot enable rabbitmq_shovel: not built in");
         assertThat(run.out()).isEmpty();
     }
@@ -38,7 +39,7 @@ class PluginsEnableTest {
     void aJarCannotBeDisabled() {
         CommandLineRun run = CommandLineRun.of("plugins", "disable", "sticky-exchange");
 
-        assertThat(run.code()).isEqualTo(JumpMqCommand.USAGE);
+        assertThat(run.code()).isEqualTo(ExitCodes.USAGE);
         assertThat(run.err()).contains("remove its jar");
     }
 }

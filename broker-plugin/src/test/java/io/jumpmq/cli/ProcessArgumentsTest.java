@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.cli.common.UsageException;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.jumpmq.cli.ctl;
 
-import io.jumpmq.cli.Console;
+import io.jumpmq.cli.common.Console;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

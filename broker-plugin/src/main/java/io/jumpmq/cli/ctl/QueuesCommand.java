@@ -1,7 +1,7 @@
 package io.jumpmq.cli.ctl;
 
-import io.jumpmq.cli.Console;
-import io.jumpmq.cli.ElasticCommands;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.ring.ElasticCommands;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.jumpmq.cli.Console;
+import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.http.ManagementClient;
 import java.util.HashSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.jumpmq.cli.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.jumpmq.cli.Console;
+import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;

@@ -1,8 +1,8 @@
 package io.jumpmq.cli.perf;
 
 import io.jumpmq.amqp.Method;
-import io.jumpmq.cli.Console;
-import io.jumpmq.cli.JumpMqCommand;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.value.FieldTable;
 import java.io.Closeable;
 import java.io.IOException;
@@ -215,14 +215,14 @@ public final class PerfCommand implements Callable<Integer> {
             check();
             target = Target.parse(uri);
         } catch (IllegalArgumentException e) {
-            return say(JumpMqCommand.USAGE, String.valueOf(e.getMessage()));
+            return say(ExitCodes.USAGE, String.valueOf(e.getMessage()));
         }
         try {
             return measure(target);
         } catch (ConnectException | UnresolvedAddressException e) {
-            return say(JumpMqCommand.REFUSED, "cannot connect to " + target + "; start the broker, or check --uri");
+            return say(ExitCodes.REFUSED, "cannot connect to " + target + "; start the broker, or check --uri");
         } catch (IOException e) {
-            return say(JumpMqCommand.REFUSED, target + ": " + e.getMessage());
+            return say(ExitCodes.REFUSED, target + ": " + e.getMessage());
         }
     }
 

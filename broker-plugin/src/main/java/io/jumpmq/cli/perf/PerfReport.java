@@ -2,7 +2,7 @@ package io.jumpmq.cli.perf;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.jumpmq.cli.Console;
+import io.jumpmq.cli.common.Console;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;

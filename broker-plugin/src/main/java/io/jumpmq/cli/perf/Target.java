@@ -1,6 +1,6 @@
 package io.jumpmq.cli.perf;
 
-import io.jumpmq.cli.HandshakeTimeout;
+import io.jumpmq.cli.common.HandshakeTimeout;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package io.jumpmq.cli.perf;
 
-import io.jumpmq.cli.HandshakeTimeout;
+import io.jumpmq.cli.common.HandshakeTimeout;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.Closeable;

@@ -397,7 +397,7 @@ class ExchangePluginTest {
         line.add("--uri");
         line.add("http://127.0.0.1:" + broker.managementPort());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        io.jumpmq.cli.Console console = new io.jumpmq.cli.Console(
+        io.jumpmq.cli.common.Console console = new io.jumpmq.cli.common.Console(
                 new ByteArrayInputStream(new byte[0]), out, new PrintWriter(new StringWriter(), true), false, false);
         int code = io.jumpmq.cli.JumpMqCommand.run(console, Map.of(), line.toArray(String[]::new));
         return code + "\n" + out.toString(UTF_8);

@@ -2,8 +2,8 @@ package io.jumpmq.cli.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.cli.Console;
 import io.jumpmq.cli.JumpMqCommand;
+import io.jumpmq.cli.common.Console;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,0 +1,131 @@
+package io.jumpmq.cli.common;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.text.TextException;
+import io.jumpmq.text.TextStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Keys, one a line, as the bytes that a broker would hash. {@link TextStream} finds the lines and converts UTF-16 to UTF-8; no other
+ * byte is changed.
+ */
+public final class Keys {
+    /** Takes the bytes from offset, length on; they are valid during the call only. */
+    @FunctionalInterface
+    public interface Taker {
+        void take(byte[] bytes, int offset, int length);
+    }
+
+    private Keys() {}
+
+    public static void of(List<String> arguments, Taker taker) {
+        for (String argument : arguments) {
+            byte[] bytes = argument.getBytes(UTF_8);
+            taker.take(bytes, 0, bytes.length);
+        }
+    }
+
+    /**
+     * Reads keys.
+     *
+     * @return notes for the user about lines that may not be the keys that were meant
+     */
+    public static List<String> read(InputStream in, Taker taker) throws IOException {
+        Lines lines = new Lines(taker);
+        try {
+            TextStream.forEachLine(in, lines);
+        } catch (TextException e) {
+            throw new UsageException("cannot read the keys (one per line): " + e.getMessage());
+        }
+        lines.end();
+        return lines.firstLines.entrySet().stream()
+                .map(first -> "note: line " + first.getValue() + " " + first.getKey())
+                .toList();
+    }
+
+    /** A taker of hexadecimal lines that hands on the bytes they stand for. */
+    public static Taker decodingHex(Taker taker) {
+        return (bytes, offset, length) -> {
+            byte[] decoded;
+            try {
+                decoded = HexFormat.of().parseHex(new String(bytes, offset, length, UTF_8));
+            } catch (IllegalArgumentException e) {
+                String shown = new String(bytes, offset, Math.min(length, 40), UTF_8);
+                throw new UsageException("'" + shown + "' is not hexadecimal: " + e.getMessage());
+            }
+            taker.take(decoded, 0, decoded.length);
+        };
+    }
+
+    /** Turns lines into keys. A blank line is the empty key, except after the last key, where editors leave such lines. */
+    private static final class Lines implements TextStream.LineHandler {
+        private final Taker taker;
+
+        /** Lines that are valid keys, but more often a slip: the first of each kind. */
+        private final Map<String, Long> firstLines = new LinkedHashMap<>();
+
+        private long line;
+        private long lastKeyLine;
+
+        Lines(Taker taker) {
+            this.taker = taker;
+        }
+
+        @Override
+        public void line(byte[] bytes, int offset, int length) {
+            line++;
+            if (length > 0) {
+                takeBlanksUpTo(line - 1);
+                inspect(bytes, offset, length);
+                taker.take(bytes, offset, length);
+                lastKeyLine = line;
+            }
+        }
+
+        /** Input of nothing but blank lines asks for the empty key. */
+        void end() {
+            if (lastKeyLine == 0) {
+                takeBlanksUpTo(line);
+            }
+        }
+
+        private void takeBlanksUpTo(long last) {
+            for (long blank = lastKeyLine + 1; blank <= last; blank++) {
+                firstLines.putIfAbsent("is blank and counts as the empty key", blank);
+                taker.take(new byte[0], 0, 0);
+            }
+        }
+
+        private void inspect(byte[] bytes, int offset, int length) {
+            boolean ascii = true;
+            for (int i = offset; i < offset + length; i++) {
+                if (bytes[i] == 0) {
+                    throw new UsageException("the key in line " + line
+                            + " contains a zero byte; pass binary keys in hexadecimal with --hex");
+                }
+                ascii &= bytes[i] > 0;
+            }
+            boolean padded = isPadding(bytes[offset]) || isPadding(bytes[offset + length - 1]);
+            if (!ascii) {
+                String key = new String(bytes, offset, length, UTF_8);
+                padded |= isPadding(key.charAt(0)) || isPadding(key.charAt(key.length() - 1));
+                if (key.indexOf('\uFFFD') >= 0) {
+                    firstLines.putIfAbsent("is not UTF-8; its bytes are hashed as they are", line);
+                }
+            }
+            if (padded) {
+                firstLines.putIfAbsent("begins or ends with white space, which is part of the key", line);
+            }
+        }
+
+        private static boolean isPadding(int character) {
+            return character == '\t' || (character > 0 && Character.isSpaceChar(character));
+        }
+    }
+}

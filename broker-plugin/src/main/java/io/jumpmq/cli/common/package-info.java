@@ -1,0 +1,5 @@
+/** What all commands share: the console, exit codes, errors, output formats and input of keys. */
+@NullMarked
+package io.jumpmq.cli.common;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,208 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.RefusedException;
+import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.ring.Movement;
+import io.jumpmq.ring.RingChange;
+import java.net.HttpURLConnection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options with which {@code ring set} waits until the queues that lost keys have finished their older messages. */
+final class DrainWait {
+    private static final long POLL_MILLIS = 200;
+
+    /** How long a node or a queue may be unreachable; as long as clients wait for a failover. */
+    private static final long OUTAGE_SECONDS = 30;
+
+    private static final long LOG_SECONDS = 10;
+    private static final int NAMES_SHOWN = 5;
+    private static final String RETRY = ". The change is in effect; repeat the command to keep waiting";
+
+    @Option(
+            names = "--wait-drained",
+            description = "Return when the queues that lose keys have finished all messages from before the change."
+                    + " If the weights are already in effect, waits for the change that set them.")
+    private boolean wanted;
+
+    @Option(
+            names = "--drain-timeout",
+            paramLabel = "SECONDS",
+            description = "How long --wait-drained waits; then it exits with 1. Default: no limit.")
+    private double timeoutSeconds = Double.POSITIVE_INFINITY;
+
+    /** Refuses bad options, before anything is changed. */
+    void check(boolean isLive) {
+        if (!wanted && timeoutSeconds != Double.POSITIVE_INFINITY) {
+            throw new UsageException("--drain-timeout needs --wait-drained");
+        } else if (wanted && !isLive) {
+            throw new UsageException("--wait-drained needs an exchange of a running broker; omit it with --file");
+        } else if (!(timeoutSeconds >= 0)) {
+            throw new UsageException("--drain-timeout must not be negative");
+        }
+    }
+
+    /** Refuses a change that could not be waited for, before it is made. */
+    void check(LiveRing ring, RingChange<String> change) {
+        if (!wanted || !change.changed()) {
+            return;
+        }
+        for (Movement.Flow<String> flow : change.movement().flows()) {
+            String from = flow.from();
+            if (from != null && RingFile.isExchange(from)) {
+                throw new UsageException(
+                        "--wait-drained can wait only for queues, but " + RingFile.shown(from) + " would lose keys");
+            }
+        }
+        for (JsonNode node : ring.nodes().path("nodes")) {
+            if (!node.hasNonNull("digest")) {
+                throw new RefusedException("node '" + node.path("name").asText()
+                        + "' is not responding, and --wait-drained needs all nodes; the ring is unchanged");
+            }
+        }
+    }
+
+    /**
+     * Waits for the latest change to the weight of one of these destinations, and returns the exit code.
+     *
+     * @param upToEpoch later changes do not count
+     */
+    int await(LiveRing ring, Set<String> destinations, long upToEpoch, Console console, Format format) {
+        if (!wanted) {
+            return ExitCodes.OK;
+        }
+        console.flush();
+        long epoch = latestChange(ring, destinations, upToEpoch);
+        int code = new Polling(ring, epoch, console).run();
+        if (code == ExitCodes.OK && format == Format.text) {
+            console.print("Drained: the queues that lost keys have no messages from before epoch " + epoch + ".\n");
+        }
+        return code;
+    }
+
+    private static long latestChange(LiveRing ring, Set<String> destinations, long upToEpoch) {
+        for (JsonNode entry : ring.history()) {
+            for (JsonNode change : entry.path("changes")) {
+                String name = RingFile.name(
+                        change.path("destination").asText(),
+                        change.path("destination_type").asText().equals("exchange"));
+                if (entry.path("epoch").asLong() <= upToEpoch && destinations.contains(name)) {
+                    return entry.path("epoch").asLong();
+                }
+            }
+        }
+        throw new RefusedException("cannot wait: the history of '" + ring.title()
+                + "' has no change to these weights; check the backlogs with 'jumpmq ctl list_queues'");
+    }
+
+    /** One wait. */
+    private final class Polling {
+        private final LiveRing ring;
+        private final long epoch;
+        private final Console console;
+        private final long startNanos = System.nanoTime();
+        private @Nullable JsonNode marks;
+        private double loggedAtSeconds;
+
+        Polling(LiveRing ring, long epoch, Console console) {
+            this.ring = ring;
+            this.epoch = epoch;
+            this.console = console;
+        }
+
+        int run() {
+            double reachedAtSeconds = 0;
+            for (Status status = poll(); !status.isDrained(); status = poll()) {
+                double now = elapsedSeconds();
+                reachedAtSeconds = status.isOutage() ? reachedAtSeconds : now;
+                if (now >= timeoutSeconds || now - reachedAtSeconds >= OUTAGE_SECONDS) {
+                    console.showProgress("");
+                    console.complain((status.isOutage() ? "" : "timed out: ") + status.text() + RETRY);
+                    return status.isOutage() ? ExitCodes.REFUSED : ExitCodes.NO;
+                }
+                report(status.text(), now);
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+            }
+            console.showProgress("");
+            return ExitCodes.OK;
+        }
+
+        private Status poll() {
+            try {
+                JsonNode known = marks == null ? ring.marks(epoch) : marks;
+                JsonNode answer = ring.drained(known);
+                marks = named(answer, "mark_outdated").isEmpty() ? known : null;
+                return Status.of(answer);
+            } catch (ManagementException e) {
+                if (e.status() != HttpURLConnection.HTTP_UNAVAILABLE && e.status() != ManagementException.NO_ANSWER) {
+                    throw e;
+                }
+                return new Status(false, true, String.valueOf(e.getMessage()));
+            }
+        }
+
+        private void report(String text, double nowSeconds) {
+            if (console.progress()) {
+                console.showProgress(text);
+            } else if (nowSeconds - loggedAtSeconds >= LOG_SECONDS) {
+                loggedAtSeconds = nowSeconds;
+                console.err().println("waiting: " + text);
+            }
+        }
+
+        private double elapsedSeconds() {
+            return (System.nanoTime() - startNanos) / 1e9;
+        }
+    }
+
+    private record Status(boolean isDrained, boolean isOutage, String text) {
+        static Status of(JsonNode answer) {
+            List<String> unreachable = named(answer, "unreachable");
+            unreachable.addAll(named(answer, "mark_outdated"));
+            if (!unreachable.isEmpty()) {
+                return new Status(false, true, "cannot reach the leader of " + listed(unreachable));
+            }
+            long messages = 0;
+            for (JsonNode queue : answer.path("queues")) {
+                messages += queue.path("messages").asLong();
+            }
+            return new Status(
+                    answer.path("drained").asBoolean(),
+                    false,
+                    String.format(
+                            Locale.ROOT,
+                            "older messages left: up to %,d in %s",
+                            messages,
+                            listed(named(answer, "draining"))));
+        }
+    }
+
+    /** The queues in one state. */
+    private static List<String> named(JsonNode answer, String state) {
+        List<String> names = new ArrayList<>();
+        for (JsonNode queue : answer.path("queues")) {
+            if (queue.path("state").asText().equals(state)) {
+                names.add(queue.path("name").asText());
+            }
+        }
+        return names;
+    }
+
+    private static String listed(List<String> queues) {
+        int shown = Math.min(NAMES_SHOWN, queues.size());
+        return (queues.size() == 1 ? "queue " : "queues ")
+                + String.join(", ", queues.subList(0, shown))
+                + (shown < queues.size() ? " and " + (queues.size() - shown) + " more" : "");
+    }
+}

@@ -1,0 +1,234 @@
+package io.jumpmq.cli.ring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.Keys;
+import io.jumpmq.cli.common.UsageException;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code jumpmq queues members | locate | preview | set}: they follow the conventions of {@code jumpmq ring}, not rabbitmq-queues. */
+public final class ElasticCommands {
+    private ElasticCommands() {}
+
+    /** Adds them to {@code jumpmq queues}. */
+    public static CommandLine addTo(CommandLine queues, Console console) {
+        return queues.addSubcommand(new Members(console))
+                .addSubcommand(new Locate(console))
+                .addSubcommand(new Preview(console))
+                .addSubcommand(new SetWeights(console));
+    }
+
+    /** A command about one elastic queue. */
+    @Command(mixinStandardHelpOptions = true)
+    private abstract static class OfQueue implements Callable<Integer> {
+        final Console console;
+
+        @Spec
+        private @Nullable CommandSpec spec;
+
+        @Parameters(index = "0", paramLabel = "QUEUE", description = "An elastic queue.")
+        private String name = "";
+
+        @Mixin
+        private final BrokerOptions broker = new BrokerOptions();
+
+        OfQueue(Console console) {
+            this.console = console;
+        }
+
+        abstract int run(LiveElasticQueue queue) throws IOException;
+
+        @Override
+        public final Integer call() throws IOException {
+            CommandSpec command = RingArguments.given(spec);
+            // The verbs of 'jumpmq queues' have options with the same names, which would be ignored here.
+            List<OptionSpec> early =
+                    command.parent().commandLine().getParseResult().matchedOptions();
+            if (!early.isEmpty()) {
+                throw new UsageException("put " + early.get(0).longestName() + " after '" + command.name() + "'");
+            }
+            return run(broker.elasticQueue(name));
+        }
+    }
+
+    @Command(
+            name = "members",
+            description = {
+                "Shows the members of an elastic queue, with their shares of the keys and their backlogs.",
+                "Also lists the buckets that wait for a hand-over, and those with the longest lines."
+            })
+    private static final class Members extends OfQueue {
+        @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
+        private Format format = Format.text;
+
+        Members(Console console) {
+            super(console);
+        }
+
+        @Override
+        int run(LiveElasticQueue queue) {
+            JsonNode members = queue.members();
+            console.print(format == Format.json ? Json.pretty(members) : ElasticReport.members(members));
+            return ExitCodes.OK;
+        }
+    }
+
+    @Command(
+            name = "locate",
+            description = {
+                "Prints the bucket, owner, holder and backlog of each key in an elastic queue.",
+                "Each line is key<TAB>bucket<TAB>owner<TAB>holder<TAB>ready messages of the bucket. A missing owner or holder is empty.",
+                "Keys are the arguments, in UTF-8. Without any, each line of standard input is a key."
+            })
+    private static final class Locate extends OfQueue {
+        @Option(names = "--hex", description = "Read keys as hexadecimal bytes.")
+        private boolean hex;
+
+        @Parameters(index = "1..*", paramLabel = "KEY", description = "The keys.")
+        private List<String> keys = List.of();
+
+        Locate(Console console) {
+            super(console);
+        }
+
+        @Override
+        int run(LiveElasticQueue queue) throws IOException {
+            Keys.Taker printer = (bytes, offset, length) -> {
+                byte[] key = Arrays.copyOfRange(bytes, offset, offset + length);
+                String shown = hex ? HexFormat.of().formatHex(key) : new String(key, UTF_8);
+                console.print(ElasticReport.location(shown, queue.locate(key)));
+            };
+            Keys.Taker taker = hex ? Keys.decodingHex(printer) : printer;
+            if (keys.isEmpty()) {
+                Keys.read(console.in(), taker).forEach(console::complain);
+            } else {
+                Keys.of(keys, taker);
+            }
+            return ExitCodes.OK;
+        }
+    }
+
+    /** A command that shows what a change of weights moves. */
+    private abstract static class OfWeights extends OfQueue {
+        @Option(
+                names = "--unset",
+                paramLabel = "ID",
+                description = "A member that returns to its consumer's own weight. May be repeated.")
+        private List<String> unset = List.of();
+
+        @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
+        Format format = Format.text;
+
+        OfWeights(Console console) {
+            super(console);
+        }
+
+        /** The weights by member; null removes one. */
+        Map<String, @Nullable Integer> weights(List<String> pairs) {
+            Map<String, @Nullable Integer> weights = new LinkedHashMap<>(RingArguments.weights(pairs, 1));
+            for (String member : unset) {
+                if (weights.put(member, null) != null) {
+                    throw new UsageException("both a weight and --unset given for " + member);
+                }
+            }
+            return weights;
+        }
+
+        void print(JsonNode preview) {
+            console.print(format == Format.json ? Json.pretty(preview) : ElasticReport.preview(preview));
+        }
+    }
+
+    @Command(
+            name = "preview",
+            description =
+                    "Shows the share of keys and the backlog that would move if members of an elastic queue joined, left or had other weights. Changes nothing.")
+    private static final class Preview extends OfWeights {
+        @Option(names = "--add", paramLabel = "N", description = "The number of members that join, with weight 1.")
+        private int add;
+
+        @Option(names = "--remove", paramLabel = "ID", description = "A member that leaves. May be repeated.")
+        private List<String> remove = List.of();
+
+        @Option(names = "--set", paramLabel = "ID=WEIGHT", description = "A member's new weight. May be repeated.")
+        private List<String> pairs = List.of();
+
+        Preview(Console console) {
+            super(console);
+        }
+
+        @Override
+        int run(LiveElasticQueue queue) {
+            Map<String, @Nullable Integer> weights = weights(pairs);
+            if (add < 0) {
+                throw new UsageException("--add must not be negative");
+            } else if (add == 0 && remove.isEmpty() && weights.isEmpty()) {
+                throw new UsageException("no change given; use --add, --remove, --set or --unset");
+            }
+            print(queue.preview(add, remove, weights));
+            return ExitCodes.OK;
+        }
+    }
+
+    @Command(
+            name = "set",
+            description = {
+                "Sets the weights of named members of an elastic queue, and shows the share of keys that moves.",
+                "These weights override the consumers' own, and stay until they are unset.",
+                "Asks for confirmation if more keys would move than --ask-above allows."
+            })
+    private static final class SetWeights extends OfWeights {
+        @Parameters(index = "1..*", paramLabel = "ID=WEIGHT", description = "The new weights, by x-member-id.")
+        private List<String> pairs = List.of();
+
+        @Option(names = "--dry-run", description = "Show the effect without changing anything.")
+        private boolean dryRun;
+
+        @Mixin
+        private final MoveConsent consent = new MoveConsent();
+
+        SetWeights(Console console) {
+            super(console);
+        }
+
+        @Override
+        int run(LiveElasticQueue queue) {
+            Map<String, @Nullable Integer> weights = weights(pairs);
+            if (weights.isEmpty()) {
+                throw new UsageException("no weights given; add at least one ID=WEIGHT or --unset ID");
+            }
+            JsonNode preview = queue.preview(0, List.of(), weights);
+            print(preview);
+            if (dryRun) {
+                return ExitCodes.OK;
+            } else if (!consent.given(console, preview.path("moved").asDouble())) {
+                return ExitCodes.NO;
+            }
+            queue.set(weights);
+            if (format == Format.text) {
+                console.print("Done.\n");
+            }
+            return ExitCodes.OK;
+        }
+    }
+}

@@ -1,0 +1,162 @@
+package io.jumpmq.cli.ring;
+
+import static io.jumpmq.cli.ring.RingReport.percent;
+import static io.jumpmq.cli.ring.RingReport.printable;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The broker's documents about an elastic queue, as text for people. Member ids are never shortened: other commands take them. */
+final class ElasticReport {
+    private static final String NONE = "-";
+
+    private record Column(String title, boolean isNumeric, Function<JsonNode, String> cell) {}
+
+    private ElasticReport() {}
+
+    static String members(JsonNode queue) {
+        StringBuilder text = new StringBuilder(String.format(
+                Locale.ROOT,
+                "%s: %,d buckets, hashes the %s\n",
+                printable(queue.path("queue").asText()),
+                queue.path("bucket_count").asInt(),
+                printable(queue.path("hash_on").asText())));
+        if (queue.path("skewed").asBoolean()) {
+            text.append("WARNING: nearly all messages fall into one bucket, so one consumer gets them all."
+                    + " Check that publishers set the key.\n");
+        }
+        text.append(queue.path("members").isEmpty() ? "\nNo members.\n" : "\n" + memberTable(queue.path("members")));
+        if (!queue.path("weights").isEmpty()) {
+            text.append(queue.path("weights")
+                    .propertyStream()
+                    .map(weight -> printable(weight.getKey()) + "=" + weight.getValue())
+                    .collect(Collectors.joining(" ", "\nOperator weights: ", "\n")));
+        }
+        if (!queue.path("hand_overs").isEmpty()) {
+            text.append("\nBuckets that wait for a hand-over: " + count(queue.path("buckets_waiting")) + "\n")
+                    .append(table(
+                            queue.path("hand_overs"),
+                            number("bucket", "bucket"),
+                            name("holder", "holder"),
+                            name("owner", "owner"),
+                            time("waited", "waited_milliseconds")));
+        }
+        if (!queue.path("longest_lines").isEmpty()) {
+            text.append("\nLongest lines\n")
+                    .append(table(
+                            queue.path("longest_lines"),
+                            number("bucket", "bucket"),
+                            name("owner", "owner"),
+                            number("ready", "messages_ready")));
+        }
+        if (queue.path("messages_without_key").asLong() > 0) {
+            text.append("\nMessages without a key: " + count(queue.path("messages_without_key")) + "\n");
+        }
+        return text.toString();
+    }
+
+    private static String memberTable(JsonNode members) {
+        return table(
+                members,
+                name("member", "id"),
+                new Column("state", false, ElasticReport::state),
+                number("weight", "weight"),
+                number("ready", "messages_ready"),
+                number("unsettled", "messages_unacknowledged"),
+                time("oldest", "oldest_milliseconds"),
+                new Column("share", true, member -> percent(member.path("share").asDouble())),
+                bars(members, "share"));
+    }
+
+    private static String state(JsonNode member) {
+        int standbys = member.path("consumer_tags").size() - 1;
+        return member.path("state").asText() + (standbys > 0 ? " (+" + standbys + " standby)" : "");
+    }
+
+    static String location(String key, JsonNode found) {
+        return String.join(
+                        "\t",
+                        printable(key),
+                        found.path("bucket").asText(),
+                        printable(found.path("owner").asText("")),
+                        printable(found.path("holder").asText("")),
+                        found.path("messages_ready").asText())
+                + "\n";
+    }
+
+    static String preview(JsonNode change) {
+        JsonNode members = change.path("members");
+        String table = table(
+                members,
+                name("member", "id"),
+                new Column("weight", true, one -> one.path("weight_before") + " → " + one.path("weight_after")),
+                new Column(
+                        "share",
+                        true,
+                        one -> percent(one.path("share_before").asDouble()) + " → "
+                                + percent(one.path("share_after").asDouble())),
+                bars(members, "share_after"));
+        StringBuilder text = new StringBuilder(members.isEmpty() ? "" : table + "\n");
+        text.append(percent(change.path("moved").asDouble()) + " of all keys move, with "
+                + count(change.path("messages_moved")) + " ready messages\n");
+        for (JsonNode id : change.path("unknown_members")) {
+            text.append("'" + printable(id.asText()) + "' is not a member now; its weight applies when it joins.\n");
+        }
+        return text.toString();
+    }
+
+    private static Column name(String title, String field) {
+        return new Column(title, false, row -> printable(row.path(field).asText(NONE)));
+    }
+
+    private static Column number(String title, String field) {
+        return new Column(title, true, row -> row.path(field).asText());
+    }
+
+    private static Column time(String title, String field) {
+        return new Column(
+                title,
+                true,
+                row -> row.path(field).isNumber()
+                        ? String.format(Locale.ROOT, "%.1f s", row.path(field).asLong() / 1000.0)
+                        : NONE);
+    }
+
+    private static Column bars(JsonNode rows, String field) {
+        double max = rows.valueStream()
+                .mapToDouble(row -> row.path(field).asDouble())
+                .max()
+                .orElse(0);
+        return new Column(
+                "", false, row -> max == 0 ? "" : RingReport.bar(row.path(field).asDouble() / max));
+    }
+
+    private static String count(JsonNode number) {
+        return String.format(Locale.ROOT, "%,d", number.asLong());
+    }
+
+    private static String table(JsonNode rows, Column... columns) {
+        List<StringBuilder> lines = new ArrayList<>();
+        for (Column column : columns) {
+            List<String> cells = new ArrayList<>(List.of(column.title));
+            rows.forEach(row -> cells.add(column.cell.apply(row)));
+            int width = cells.stream().mapToInt(String::length).max().orElseThrow();
+            for (int i = 0; i < cells.size(); i++) {
+                if (i == lines.size()) {
+                    lines.add(new StringBuilder());
+                }
+                String padding = " ".repeat(width - cells.get(i).length());
+                lines.get(i)
+                        .append(column.isNumeric ? padding + cells.get(i) : cells.get(i) + padding)
+                        .append("  ");
+            }
+        }
+        return lines.stream()
+                .map(line -> line.toString().stripTrailing() + "\n")
+                .collect(Collectors.joining());
+    }
+}

@@ -1,0 +1,35 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.http.ManagementClient;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** An elastic queue of a running broker. In weights, null removes an operator's weight. */
+final class LiveElasticQueue {
+    private final ManagementClient client;
+    private final String path;
+
+    LiveElasticQueue(ManagementClient client, String vhost, String queue) {
+        this.client = client;
+        this.path = ManagementClient.path("queues", vhost, queue, "members");
+    }
+
+    JsonNode members() {
+        return client.get(path);
+    }
+
+    JsonNode locate(byte[] key) {
+        return client.get(path + "/locate?hex=" + HexFormat.of().formatHex(key));
+    }
+
+    JsonNode preview(int add, List<String> remove, Map<String, @Nullable Integer> weights) {
+        return client.post(path + "/preview", Map.of("add", add, "remove", remove, "weights", weights));
+    }
+
+    void set(Map<String, @Nullable Integer> weights) {
+        client.put(path + "/weights?await=all", Map.of("weights", weights));
+    }
+}

@@ -1,0 +1,185 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.RefusedException;
+import io.jumpmq.cli.common.Shell;
+import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.ring.RingChange;
+import io.jumpmq.ring.RingState;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The ring of an exchange of a running broker. */
+final class LiveRing {
+    /** The statuses with which versions of RabbitMQ answer a path that they lack. */
+    private static final Set<Integer> UNKNOWN_ROUTE = Set.of(400, 404, 405, 406);
+
+    private final ManagementClient client;
+    private final String vhost;
+    private final String exchange;
+
+    LiveRing(ManagementClient client, String vhost, String exchange) {
+        this.client = client;
+        this.vhost = vhost;
+        this.exchange = exchange;
+    }
+
+    String title() {
+        return exchange;
+    }
+
+    /** The ring as it is now. Destinations that are exchanges have the names that {@link RingFile} gives them. */
+    RingState<String> state() {
+        return RingFile.parse(document());
+    }
+
+    /** The ring file of it. */
+    JsonNode document() {
+        return get(path("export"));
+    }
+
+    JsonNode uniformity() {
+        return get(path("uniformity"));
+    }
+
+    /** The state of its destinations. */
+    RingHealth health() {
+        return new RingHealth(uniformity(), List.of());
+    }
+
+    /** The state of the destinations that a change involves, including queues that are not on the ring yet. */
+    RingHealth health(RingChange<String> change) {
+        boolean adds = !change.before()
+                .weights()
+                .keySet()
+                .containsAll(change.after().weights().keySet());
+        return adds
+                ? new RingHealth(uniformity(), get(ManagementClient.path("queues", vhost) + "?columns=name,state,node"))
+                : health();
+    }
+
+    JsonNode history() {
+        return get(path("history"));
+    }
+
+    /** For each queue that lost keys in a change, a position above all its messages from before that change. */
+    JsonNode marks(long epoch) {
+        return client.get(ManagementClient.path("rings", vhost, exchange, "history", Long.toString(epoch), "marks"));
+    }
+
+    /** Whether the queues have finished their messages below these {@link #marks}. */
+    JsonNode drained(JsonNode marks) {
+        return client.post(path("drained"), marks);
+    }
+
+    /** All that the broker tells of it. */
+    JsonNode whole() {
+        return get(ManagementClient.path("rings", vhost, exchange));
+    }
+
+    /** What it is on each node of the cluster, and whether that is the same; a node on its own is one. */
+    JsonNode nodes() {
+        return get(path("nodes"));
+    }
+
+    /** The cluster's routers, with how far each has followed the catalog. */
+    JsonNode routers() {
+        return client.get(ManagementClient.path("routers"));
+    }
+
+    /** The weights that its bindings have, by the names of {@link RingFile}. */
+    Map<String, Integer> bindings() {
+        Map<String, Integer> weights = new LinkedHashMap<>();
+        for (JsonNode binding : client.get(ManagementClient.path("exchanges", vhost, exchange, "bindings", "source"))) {
+            weights.put(
+                    RingFile.name(
+                            binding.path("destination").asText(),
+                            binding.path("destination_type").asText().equals("exchange")),
+                    Integer.parseInt(binding.path("routing_key").asText()));
+        }
+        return weights;
+    }
+
+    /**
+     * Sets weights, all at once, if the ring still has this epoch.
+     *
+     * @return among other things what the ring is on each node then
+     */
+    JsonNode set(Map<String, Integer> weights, long ifEpoch) {
+        List<Map<String, Object>> wanted = new ArrayList<>();
+        weights.forEach((name, weight) -> wanted.add(Map.of(
+                "destination",
+                RingFile.plain(name),
+                "destination_type",
+                RingFile.isExchange(name) ? "exchange" : "queue",
+                "weight",
+                weight)));
+        return client.put(path("weights") + "?await=all", Map.of("weights", wanted, "if_epoch", ifEpoch));
+    }
+
+    /** Makes it, bucket for bucket, what a ring file says, if it still has this epoch. */
+    void restore(JsonNode file, long ifEpoch) {
+        client.put(ManagementClient.path("rings", vhost, exchange) + "?if_epoch=" + ifEpoch, file);
+    }
+
+    /** How many messages a queue has, ready and unacknowledged. */
+    long messages(String queue) {
+        JsonNode told = get(
+                "queue", queue, ManagementClient.path("queues", vhost, queue) + "?columns=messages,state,node,move");
+        if (told.path("state").asText().equals("down")) {
+            throw new RefusedException("cannot count the messages of queue '" + queue + "': its node "
+                    + told.path("node").asText() + " is down; retry when it is running");
+        } else if (told.path("move").isObject() && !told.path("move").has("bytes_left")) {
+            // An earlier release splits a moving queue between two nodes, so its count is not exact.
+            throw new RefusedException(
+                    "queue '" + queue + "' is moving; retry when 'jumpmq cluster status' no longer lists it");
+        }
+        return told.path("messages").asLong();
+    }
+
+    /** Deletes a queue unless it has messages. */
+    void deleteIfEmpty(String queue) {
+        client.delete(ManagementClient.path("queues", vhost, queue) + "?if-empty=true&if-drained=true");
+    }
+
+    private JsonNode get(String path) {
+        return get("exchange", exchange, path);
+    }
+
+    /** Reads what is told of something, which is named if it is not there. */
+    private JsonNode get(String kind, String name, String path) {
+        try {
+            return client.get(path);
+        } catch (ManagementException e) {
+            if (UNKNOWN_ROUTE.contains(e.status()) && isRabbitMq()) {
+                throw new RefusedException(client.base() + " is RabbitMQ, whose HTTP API has no rings. Run"
+                        + " `rabbitmq-diagnostics consistent_hash_exchange_ring_state " + Shell.quote(exchange) + " -p "
+                        + Shell.quote(vhost)
+                        + " --formatter json > ring.json`, and pass --file ring.json");
+            }
+            throw e.isNotFound()
+                    ? new RefusedException("there is no " + kind + " '" + name + "' in virtual host '" + vhost + "' at "
+                            + client.base())
+                    : e;
+        }
+    }
+
+    private boolean isRabbitMq() {
+        try {
+            return client.get(ManagementClient.path("overview"))
+                    .path("product_name")
+                    .asText()
+                    .contains("RabbitMQ");
+        } catch (ManagementException e) {
+            return false; // The caller reports its own failure.
+        }
+    }
+
+    private String path(String what) {
+        return ManagementClient.path("rings", vhost, exchange, what);
+    }
+}

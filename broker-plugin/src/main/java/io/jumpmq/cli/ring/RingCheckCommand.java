@@ -1,0 +1,92 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.ring.RingState;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code jumpmq ring check}: whether a ring is sound. */
+@Command(
+        name = "check",
+        description = {
+            "Checks that a ring is consistent.",
+            "For a file, checks the format, the limits and the digest, and exits with 2 on failure.",
+            "For an exchange, checks that the buckets match the reported digest and the binding weights, and that all nodes have the same buckets; exits with 1 on failure."
+        },
+        mixinStandardHelpOptions = true)
+final class RingCheckCommand implements Callable<Integer> {
+    private final Console console;
+
+    @Parameters(index = "0", arity = "0..1", paramLabel = "EXCHANGE", description = "An exchange of a running broker.")
+    private @Nullable String exchange;
+
+    @Option(names = "--file", paramLabel = "RING", description = "A ring file.")
+    private @Nullable Path file;
+
+    @Mixin
+    private final BrokerOptions broker = new BrokerOptions();
+
+    @Option(
+            names = "--format",
+            paramLabel = "FORMAT",
+            description = "Output format: text (default), or json with the result of each node for an exchange.")
+    private Format format = Format.text;
+
+    RingCheckCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        if (file != null) {
+            RingState<String> state = RingFile.read(file);
+            console.print(sound(file.toString(), state));
+            return ExitCodes.OK;
+        }
+        LiveRing ring = broker.ring(RingArguments.required(exchange));
+        // Its digest is compared while it is read.
+        RingState<String> state = ring.state();
+        Map<String, Integer> bindings = ring.bindings();
+        boolean isSound = bindings.equals(state.weights());
+        JsonNode nodes = ring.nodes();
+        boolean isSame = nodes.path("verdict").asText().equals("same");
+        RingHealth health = ring.health();
+        if (format == Format.json) {
+            ObjectNode json = Json.MAPPER.createObjectNode();
+            json.put("exchange", ring.title());
+            json.put("sound", isSound);
+            health.addOutageTo(json);
+            json.setAll((ObjectNode) nodes);
+            console.print(Json.pretty(json));
+        } else if (isSound) {
+            console.print(sound(ring.title(), state) + health.banner() + RingReport.nodes(nodes));
+        } else {
+            console.print(ring.title() + " is not sound: its bindings have the weights " + shown(bindings)
+                    + ", but its buckets have " + shown(state.weights()) + "\n");
+        }
+        return isSound && isSame ? ExitCodes.OK : ExitCodes.NO;
+    }
+
+    private static Map<String, Integer> shown(Map<String, Integer> weights) {
+        Map<String, Integer> shown = new TreeMap<>();
+        weights.forEach((name, weight) -> shown.put(RingFile.shown(name), weight));
+        return shown;
+    }
+
+    private static String sound(String title, RingState<String> state) {
+        return title + " is sound: " + state.weights().size() + " destinations, " + state.bucketCount()
+                + " buckets, digest " + RingFile.digest(state) + "\n";
+    }
+}

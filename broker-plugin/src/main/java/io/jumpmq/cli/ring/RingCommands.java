@@ -1,0 +1,29 @@
+package io.jumpmq.cli.ring;
+
+import io.jumpmq.cli.common.Console;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** {@code jumpmq ring …}: everything about rings. */
+@Command(
+        name = "ring",
+        description = "Inspects and changes the rings of consistent-hash exchanges.",
+        mixinStandardHelpOptions = true,
+        synopsisSubcommandLabel = "COMMAND")
+public final class RingCommands {
+    private RingCommands() {}
+
+    public static CommandLine commandLine(Console console) {
+        return new CommandLine(new RingCommands())
+                .addSubcommand(new RingLocateCommand(console))
+                .addSubcommand(new RingShowCommand(console))
+                .addSubcommand(new RingPreviewCommand(console))
+                .addSubcommand(new RingSetCommand(console))
+                .addSubcommand(new RingDiffCommand(console))
+                .addSubcommand(new RingCheckCommand(console))
+                .addSubcommand(new RingDrainCommand(console))
+                .addSubcommand(new RingExportCommand(console))
+                .addSubcommand(new RingImportCommand(console))
+                .addSubcommand(new RingHistoryCommand(console));
+    }
+}

@@ -1,0 +1,202 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.ring.Movement;
+import io.jumpmq.ring.RingChange;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a live ring's destinations, as text and as fields for JSON. Destinations have the names that {@link RingFile}
+ * gives them. A broker of an earlier version reports no states; nothing is printed about them then.
+ */
+final class RingHealth {
+    /** For a ring file, which has no queues behind it. */
+    static final RingHealth UNKNOWN = new RingHealth(MissingNode.getInstance(), List.of());
+
+    private static final int MAX_NAMES = 5;
+    private static final List<String> OF_RING =
+            List.of("down_share", "unanswered_nodes", "routed", "unroutable", "verdict", "p_value", "hot_keys");
+    private static final List<String> OF_DESTINATION = List.of(
+            "node",
+            "state",
+            "messages",
+            "messages_ready",
+            "messages_unacknowledged",
+            "consumers",
+            "routed",
+            "replication");
+
+    private final JsonNode ring;
+    private final Map<String, JsonNode> destinations = new LinkedHashMap<>();
+
+    /**
+     * @param ring the broker's document of the ring
+     * @param queues documents of queues that a change may add to it
+     */
+    RingHealth(JsonNode ring, Iterable<JsonNode> queues) {
+        this.ring = ring;
+        queues.forEach(queue -> destinations.put(queue.path("name").asText(), queue));
+        ring.path("destinations").forEach(destination -> destinations.put(RingReport.nameOf(destination), destination));
+    }
+
+    private JsonNode destination(String name) {
+        return destinations.getOrDefault(name, MissingNode.getInstance());
+    }
+
+    private String state(String name) {
+        return destination(name).path("state").asText("running");
+    }
+
+    boolean isDown(@Nullable String name) {
+        return name != null && state(name).equals("down");
+    }
+
+    /** What marks the row of a destination; empty while it is running. */
+    String mark(String name) {
+        return state(name).equals("running") ? "" : "  " + state(name).toUpperCase(Locale.ROOT);
+    }
+
+    /** A line for each kind of outage; empty when there is none. */
+    String banner() {
+        StringBuilder text = new StringBuilder();
+        if (!inState("down").isEmpty()) {
+            text.append("WARNING: ")
+                    .append(RingReport.percent(ring.path("down_share").asDouble()))
+                    .append(" of all keys go to destinations that are down: ")
+                    .append(listed(inState("down")))
+                    .append(". Their messages are nacked, or dropped if published without confirms.\n");
+        }
+        if (!inState("degraded").isEmpty()) {
+            text.append("WARNING: some queues are down behind ")
+                    .append(listed(inState("degraded")))
+                    .append(".\n");
+        }
+        if (!inState("stopped").isEmpty()) {
+            text.append("WARNING: delivery has stopped at a damaged message in ")
+                    .append(listed(inState("stopped")))
+                    .append(".\n");
+        }
+        List<String> underReplicated = inState("running").stream()
+                .filter(name ->
+                        destination(name).at("/replication/under_replicated").asBoolean())
+                .toList();
+        if (!underReplicated.isEmpty()) {
+            text.append("WARNING: fewer replicas than requested are in sync for ")
+                    .append(listed(underReplicated))
+                    .append(".\n");
+        }
+        return text.toString();
+    }
+
+    private List<String> inState(String state) {
+        return ring.path("destinations")
+                .valueStream()
+                .map(RingReport::nameOf)
+                .filter(name -> state(name).equals(state))
+                .toList();
+    }
+
+    /** The first names, and the nodes of all. */
+    String listed(List<String> names) {
+        Set<String> nodes = new TreeSet<>();
+        names.stream()
+                .map(name -> destination(name).path("node"))
+                .filter(JsonNode::isTextual)
+                .forEach(node -> nodes.add(node.asText()));
+        List<String> first =
+                names.stream().limit(MAX_NAMES).map(RingFile::shown).toList();
+        return RingReport.printable(String.join(", ", first)
+                + (names.size() > first.size() ? " and " + (names.size() - first.size()) + " more" : "")
+                + (nodes.isEmpty() ? "" : " (on " + String.join(", ", nodes) + ")"));
+    }
+
+    /** The node, state, backlog and consumers of each destination. */
+    String table() {
+        if (!ring.has("down_share")) {
+            return "";
+        }
+        List<JsonNode> rows = ring.path("destinations").valueStream().toList();
+        int width = RingReport.nameWidth(rows.stream().map(RingReport::nameOf).toList());
+        int nodeWidth =
+                rows.stream().mapToInt(row -> cell(row.path("node")).length()).reduce("node".length(), Math::max);
+        String format = "%s  %-" + nodeWidth + "s  %-8s  %9s  %9s  %9s%n";
+        StringBuilder text = new StringBuilder();
+        if (!rows.isEmpty()) {
+            text.append('\n')
+                    .append(format.formatted(
+                            RingReport.padded("destination", width), "node", "state", "ready", "unacked", "consumers"));
+        }
+        for (JsonNode row : rows) {
+            text.append(format.formatted(
+                    RingReport.padded(RingReport.nameOf(row), width),
+                    cell(row.path("node")),
+                    cell(row.path("state")),
+                    cell(row.path("messages_ready")),
+                    cell(row.path("messages_unacknowledged")),
+                    cell(row.path("consumers"))));
+        }
+        return text.toString();
+    }
+
+    private static String cell(JsonNode value) {
+        return value.isNull() ? "-" : RingReport.printable(value.asText());
+    }
+
+    /** The ring's message counts and hot keys; with {@code observed}, also those of each destination. */
+    String traffic(boolean observed) {
+        return ring.has("routed") ? RingReport.traffic(ring, observed) : "";
+    }
+
+    /** Adds the states and counts to the output of {@code ring show}. */
+    void addTo(ObjectNode shown) {
+        copy(ring, OF_RING, shown);
+        destinations.forEach((name, destination) -> {
+            if (shown.path("destinations").path(RingFile.shown(name)) instanceof ObjectNode entry) {
+                copy(destination, OF_DESTINATION, entry);
+            }
+        });
+    }
+
+    /** Adds the share of keys that is down, and the destinations that are. */
+    void addOutageTo(ObjectNode checked) {
+        copy(ring, List.of("down_share"), checked);
+        inState("down").stream().map(RingFile::shown).forEach(checked.putArray("down")::add);
+    }
+
+    private static void copy(JsonNode from, List<String> fields, ObjectNode to) {
+        fields.stream().filter(from::has).forEach(field -> to.set(field, from.get(field)));
+    }
+
+    /** The share of all keys that a change moves to destinations that are down. */
+    double movedToDown(RingChange<String> change) {
+        return flowsToDown(change).stream().mapToDouble(Movement.Flow::share).sum();
+    }
+
+    /** Warns on standard error if a change moves keys to destinations that are down. */
+    void warnOf(RingChange<String> change, Console console) {
+        List<String> names = flowsToDown(change).stream()
+                .flatMap(flow -> Stream.ofNullable(flow.to()))
+                .distinct()
+                .toList();
+        if (!names.isEmpty()) {
+            console.complain("warning: this moves " + RingReport.percent(movedToDown(change))
+                    + " of all keys to destinations that are down: " + listed(names));
+        }
+    }
+
+    private List<Movement.Flow<String>> flowsToDown(RingChange<String> change) {
+        return change.movement().flows().stream()
+                .filter(flow -> isDown(flow.to()))
+                .toList();
+    }
+}

@@ -1,0 +1,140 @@
+package io.jumpmq.cli.ring;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Keys;
+import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.ring.RingState;
+import io.jumpmq.ring.hash.HashAlgorithm;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code jumpmq ring locate}: where keys go. */
+@Command(
+        name = "locate",
+        description = {
+            "Prints the bucket and the destination of each key.",
+            "Each line is key<TAB>bucket<TAB>destination, for an exchange of a running broker or a ring file. With --buckets there is no destination.",
+            "Keys are the arguments, in UTF-8. Without any, each line of standard input is a key, read as bytes without a trailing carriage return."
+        },
+        mixinStandardHelpOptions = true)
+final class RingLocateCommand implements Callable<Integer> {
+    private final Console console;
+
+    @Option(
+            names = "--algorithm",
+            paramLabel = "NAME",
+            description = "The hash algorithm: jump (default), jump-back or rabbitmq.")
+    private @Nullable String algorithm;
+
+    @Option(names = "--buckets", paramLabel = "N", description = "The number of buckets, instead of EXCHANGE.")
+    private @Nullable Long buckets;
+
+    @Option(names = "--file", paramLabel = "RING", description = "A ring file, instead of EXCHANGE.")
+    private @Nullable Path file;
+
+    @Option(names = "--exchange", paramLabel = "EXCHANGE", description = "The exchange. All arguments are then keys.")
+    private @Nullable String exchange;
+
+    @Mixin
+    private final BrokerOptions broker = new BrokerOptions();
+
+    @Option(names = "--hex", description = "Read keys as hexadecimal bytes.")
+    private boolean hex;
+
+    @Parameters(
+            paramLabel = "EXCHANGE KEY",
+            arity = "0..*",
+            description =
+                    "An exchange of a running broker (omit it with --file, --buckets or --exchange), then the keys.")
+    private List<String> arguments = List.of();
+
+    RingLocateCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        List<String> keys = new ArrayList<>(arguments);
+        Keys.Taker printer = printer(keys);
+        if (keys.isEmpty()) {
+            Keys.read(console.in(), printer).forEach(console::complain);
+        } else {
+            Keys.of(keys, printer);
+        }
+        return ExitCodes.OK;
+    }
+
+    /** What prints where keys go; takes the exchange off the arguments if it is among them. */
+    private Keys.Taker printer(List<String> keys) {
+        if (file == null && exchange == null && buckets != null) {
+            return printer(
+                    RingArguments.algorithm(algorithm), RingArguments.buckets(buckets), null, RingHealth.UNKNOWN);
+        }
+        if (algorithm != null || buckets != null || (file != null && exchange != null)) {
+            throw new UsageException(
+                    file != null && exchange != null
+                            ? "--file cannot be combined with --exchange"
+                            : "--algorithm and --buckets cannot be combined with an exchange or a ring file");
+        }
+        if (file != null) {
+            return printer(file.toString(), RingFile.read(file), RingHealth.UNKNOWN);
+        }
+        String name = exchange != null ? exchange : RingArguments.required(keys.isEmpty() ? null : keys.remove(0));
+        LiveRing ring = broker.ring(name);
+        return printer(name, ring.state(), ring.health());
+    }
+
+    private Keys.Taker printer(String title, RingState<String> ring, RingHealth health) {
+        if (ring.bucketCount() == 0) {
+            throw new UsageException(title + " is an empty ring: it routes no key");
+        }
+        return printer(ring.algorithm(), ring.bucketCount(), ring, health);
+    }
+
+    private Keys.Taker printer(HashAlgorithm by, int count, @Nullable RingState<String> ring, RingHealth health) {
+        OutputStream out = console.out();
+        Keys.Taker[] decoder = new Keys.Taker[1];
+        Set<String> reported = new HashSet<>();
+        long[] hash = new long[1];
+        decoder[0] = Keys.decodingHex((bytes, offset, length) -> hash[0] = by.hash(bytes, offset, length));
+        return (bytes, offset, length) -> {
+            if (hex) {
+                decoder[0].take(bytes, offset, length);
+            } else {
+                hash[0] = by.hash(bytes, offset, length);
+            }
+            int bucket = by.bucket(hash[0], count);
+            try {
+                out.write(bytes, offset, length);
+                out.write('\t');
+                out.write(Integer.toString(bucket).getBytes(US_ASCII));
+                if (ring != null) {
+                    out.write('\t');
+                    out.write(RingFile.shown(ring.destinationAt(bucket)).getBytes(UTF_8));
+                }
+                out.write('\n');
+            } catch (IOException e) {
+                throw new Console.ClosedOutputException(e);
+            }
+            String destination = ring == null ? null : ring.destinationAt(bucket);
+            if (destination != null && health.isDown(destination) && reported.add(destination)) {
+                console.complain("warning: " + health.listed(List.of(destination)) + " is down");
+            }
+        };
+    }
+}

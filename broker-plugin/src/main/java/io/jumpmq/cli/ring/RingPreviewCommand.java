@@ -1,0 +1,63 @@
+package io.jumpmq.cli.ring;
+
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.ring.RingPlan;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code jumpmq ring preview}: what other weights would move. */
+@Command(
+        name = "preview",
+        description =
+                "Shows the share of keys that new weights would move, and between which destinations. Changes nothing.",
+        mixinStandardHelpOptions = true)
+final class RingPreviewCommand implements Callable<Integer> {
+    private final Console console;
+
+    @Parameters(
+            paramLabel = "EXCHANGE NAME=WEIGHT",
+            arity = "0..*",
+            description =
+                    "An exchange of a running broker, then the new weights. Weight 0 removes a destination from the ring.")
+    private List<String> arguments = List.of();
+
+    @Option(names = "--file", paramLabel = "RING", description = "A ring file, instead of EXCHANGE.")
+    private @Nullable Path file;
+
+    @Option(names = "--set", paramLabel = "NAME=WEIGHT", description = "A destination's new weight. May be repeated.")
+    private List<String> weights = List.of();
+
+    @Mixin
+    private final BrokerOptions broker = new BrokerOptions();
+
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
+    private Format format = Format.text;
+
+    RingPreviewCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        WantedWeights wanted = WantedWeights.of(file, arguments, weights);
+        if (file != null) {
+            RingPlan<String> plan = RingArguments.plan(RingFile.read(file), wanted.weights(), console);
+            console.print(RingReport.planOfFile(file.toString(), plan, wanted.weights(), format));
+            return ExitCodes.OK;
+        }
+        LiveRing ring = broker.ring(wanted.exchange());
+        RingPlan<String> plan = RingArguments.plan(ring.state(), wanted.weights(), console);
+        RingHealth health = ring.health(plan.change());
+        console.print(RingReport.preview(ring.title(), plan, ring.nodes(), health, format));
+        health.warnOf(plan.change(), console);
+        return ExitCodes.OK;
+    }
+}

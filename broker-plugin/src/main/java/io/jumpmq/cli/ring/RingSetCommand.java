@@ -1,0 +1,134 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.RefusedException;
+import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.ring.RingPlan;
+import io.jumpmq.ring.RingState;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code jumpmq ring set}: changes weights. */
+@Command(
+        name = "set",
+        description = {
+            "Changes weights, moving as few keys as possible, and shows the share that moves.",
+            "An exchange of a running broker changes atomically. A ring file is created if it is missing.",
+            "For an exchange, asks for confirmation if more keys would move than --ask-above allows."
+        },
+        mixinStandardHelpOptions = true)
+final class RingSetCommand implements Callable<Integer> {
+    private final Console console;
+
+    @Option(names = "--file", paramLabel = "RING", description = "A ring file, instead of EXCHANGE.")
+    private @Nullable Path file;
+
+    @Option(
+            names = "--algorithm",
+            paramLabel = "NAME",
+            description = "The hash algorithm of a new ring file: jump (default), jump-back or rabbitmq.")
+    private @Nullable String algorithm;
+
+    @Option(names = "--dry-run", description = "Show the effect without changing anything.")
+    private boolean dryRun;
+
+    @Option(
+            names = "--if-epoch",
+            paramLabel = "N",
+            description = "Apply the change only if the ring is at this epoch. Default: the epoch of the preview.")
+    private @Nullable Long ifEpoch;
+
+    @Mixin
+    private final MoveConsent consent = new MoveConsent();
+
+    @Mixin
+    private final RouterWait routers = new RouterWait();
+
+    @Mixin
+    private final DrainWait drain = new DrainWait();
+
+    @Mixin
+    private final BrokerOptions broker = new BrokerOptions();
+
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
+    private Format format = Format.text;
+
+    @Parameters(
+            paramLabel = "EXCHANGE NAME=WEIGHT",
+            arity = "1..*",
+            description =
+                    "An exchange of a running broker (omit it with --file), then the new weights. Weight 0 removes a destination from the ring.")
+    private List<String> arguments = List.of();
+
+    RingSetCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        routers.check(file == null);
+        drain.check(file == null);
+        WantedWeights wanted = WantedWeights.of(file, arguments, List.of());
+        if (file != null) {
+            RingPlan<String> plan = RingArguments.plan(current(file), wanted.weights(), console);
+            if (!dryRun) {
+                RingFile.write(file, plan.change().after());
+            }
+            console.print(RingReport.planOfFile(file.toString(), plan, wanted.weights(), format));
+            return ExitCodes.OK;
+        }
+        if (algorithm != null) {
+            throw new UsageException("an exchange's algorithm is fixed when it is declared; omit --algorithm");
+        }
+        LiveRing ring = broker.ring(wanted.exchange());
+        RingState<String> before = ring.state();
+        if (ifEpoch != null && ifEpoch != before.epoch()) {
+            throw new RefusedException("the ring of '" + wanted.exchange() + "' is at epoch " + before.epoch()
+                    + ", not " + ifEpoch + "; check it with 'jumpmq ring show' and retry");
+        }
+        RingPlan<String> plan = RingArguments.plan(before, wanted.weights(), console);
+        console.print(RingReport.plan(wanted.exchange(), plan, format));
+        ring.health(plan.change()).warnOf(plan.change(), console);
+        drain.check(ring, plan.change());
+        if (dryRun || plan.commands().isEmpty()) {
+            return dryRun ? ExitCodes.OK : await(ring, wanted, before.epoch());
+        }
+        if (!consent.given(console, plan.change().movement().total())) {
+            return ExitCodes.NO;
+        }
+        JsonNode done = ring.set(RingArguments.weights(wanted.weights()), before.epoch());
+        if (format == Format.text) {
+            console.print("Done: epoch " + ring.state().epoch() + ".\n" + RingReport.nodes(done));
+        }
+        return await(ring, wanted, done.path("after").path("epoch").asLong());
+    }
+
+    private int await(LiveRing ring, WantedWeights wanted, long epoch) {
+        int code = routers.await(ring, console, format);
+        return code == ExitCodes.OK
+                ? drain.await(ring, RingArguments.weights(wanted.weights()).keySet(), epoch, console, format)
+                : code;
+    }
+
+    private RingState<String> current(Path path) {
+        if (!Files.exists(path)) {
+            return RingState.empty(RingArguments.algorithm(algorithm));
+        }
+        RingState<String> state = RingFile.read(path);
+        if (algorithm != null && state.algorithm() != RingArguments.algorithm(algorithm)) {
+            throw new UsageException(path + " uses the algorithm '" + state.algorithm()
+                    + "'; another algorithm would move nearly every key, so create a new file for it");
+        }
+        return state;
+    }
+}

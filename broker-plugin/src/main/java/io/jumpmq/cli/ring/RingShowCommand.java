@@ -1,0 +1,78 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.ring.RingState;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code jumpmq ring show}: who owns which share. */
+@Command(
+        name = "show",
+        description = {
+            "Shows each destination's share of the keys, for an exchange or a ring file.",
+            "For an exchange, also shows the node, state, backlog and consumers of each destination, the share of keys that is"
+                    + " down, and the message counts of the whole cluster."
+        },
+        mixinStandardHelpOptions = true)
+final class RingShowCommand implements Callable<Integer> {
+    private final Console console;
+
+    @Parameters(index = "0", arity = "0..1", paramLabel = "EXCHANGE", description = "An exchange of a running broker.")
+    private @Nullable String exchange;
+
+    @Option(names = "--file", paramLabel = "RING", description = "A ring file.")
+    private @Nullable Path file;
+
+    @Option(
+            names = "--observed",
+            description = "Also show the observed share of messages and keys of each destination.")
+    private boolean observed;
+
+    @Mixin
+    private final BrokerOptions broker = new BrokerOptions();
+
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
+    private Format format = Format.text;
+
+    RingShowCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        if (file != null) {
+            if (exchange != null || observed) {
+                throw new UsageException("--file cannot be combined with EXCHANGE or --observed");
+            }
+            print(file.toString(), RingFile.read(file), RingHealth.UNKNOWN);
+            return ExitCodes.OK;
+        }
+        LiveRing ring = broker.ring(RingArguments.required(exchange));
+        if (observed && format == Format.json) {
+            console.print(Json.pretty(ring.uniformity()));
+        } else {
+            print(ring.title(), ring.state(), ring.health());
+        }
+        return ExitCodes.OK;
+    }
+
+    private void print(String title, RingState<String> state, RingHealth health) {
+        if (format == Format.json) {
+            ObjectNode json = Json.MAPPER.valueToTree(RingReport.json(state));
+            health.addTo(json);
+            console.print(Json.pretty(json));
+        } else {
+            console.print(RingReport.show(title, state, health) + health.traffic(observed));
+        }
+    }
+}

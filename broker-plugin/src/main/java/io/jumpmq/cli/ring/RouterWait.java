@@ -1,0 +1,103 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.UsageException;
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options with which a command waits until routers have its change. */
+final class RouterWait {
+    private static final Pattern PERCENT = Pattern.compile("(100|[1-9]?[0-9](\\.[0-9]{1,3})?)%");
+    private static final long POLL_MILLIS = 100;
+
+    @Option(
+            names = "--await-routers",
+            paramLabel = "all|N%",
+            description =
+                    "Return when all routers, or this share of them, have the new epoch, and name those that lack it."
+                            + " Exits with 1 after the timeout; the change stays in effect.")
+    private @Nullable String share;
+
+    @Option(
+            names = "--await-timeout",
+            paramLabel = "SECONDS",
+            description = "How long to wait for routers. Default: 10.")
+    private double timeoutSeconds = 10;
+
+    /** Refuses bad options, before anything is changed. */
+    void check(boolean isLive) {
+        if (share == null) {
+            return;
+        } else if (!isLive) {
+            throw new UsageException("--await-routers needs an exchange of a running broker; omit it with --file");
+        } else if (!share.equals("all") && !PERCENT.matcher(share).matches()) {
+            throw new UsageException("--await-routers must be 'all' or a percentage such as 90%, not '" + share + "'");
+        } else if (!(timeoutSeconds >= 0)) {
+            throw new UsageException("--await-timeout must not be negative");
+        }
+    }
+
+    /** Waits for everything that the asked node has applied by now, and returns the exit code. */
+    int await(LiveRing ring, Console console, Format format) {
+        if (share == null) {
+            return ExitCodes.OK;
+        }
+        BigDecimal percent = new BigDecimal(share.equals("all") ? "100" : share.replace("%", ""));
+        long epoch = ring.state().epoch();
+        long start = System.nanoTime();
+        JsonNode routers = ring.routers();
+        long index = newestIndex(routers);
+        while (!isEnough(routers, index, percent) && (System.nanoTime() - start) / 1e9 < timeoutSeconds) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+            routers = ring.routers();
+        }
+        List<String> lacking = lacking(routers, index);
+        String summary = (routers.size() - lacking.size()) + " of " + routers.size() + " routers have epoch " + epoch
+                + (lacking.isEmpty() ? "" : "; it is missing on " + String.join(", ", lacking));
+        if (!isEnough(routers, index, percent)) {
+            console.complain("timed out: " + summary + ". The change is in effect; see 'jumpmq router list'");
+            return ExitCodes.NO;
+        } else if (format == Format.text) {
+            console.print(summary + ".\n");
+        } else if (!lacking.isEmpty()) {
+            console.complain(summary);
+        }
+        return ExitCodes.OK;
+    }
+
+    /** The index of the asked node; for a router that is ahead of it, the sum is higher. */
+    private static long newestIndex(JsonNode routers) {
+        long index = Long.MAX_VALUE;
+        for (JsonNode router : routers) {
+            index = Math.min(
+                    index,
+                    router.path("applied_index").asLong() + router.path("lag").asLong());
+        }
+        return index;
+    }
+
+    private static List<String> lacking(JsonNode routers, long index) {
+        List<String> names = new ArrayList<>();
+        for (JsonNode router : routers) {
+            if (router.path("applied_index").asLong() < index) {
+                names.add(router.path("name").asText() + " ("
+                        + router.path("state").asText() + ")");
+            }
+        }
+        return names;
+    }
+
+    private static boolean isEnough(JsonNode routers, long index, BigDecimal percent) {
+        int having = routers.size() - lacking(routers, index).size();
+        return BigDecimal.valueOf(100L * having).compareTo(percent.multiply(BigDecimal.valueOf(routers.size()))) >= 0;
+    }
+}

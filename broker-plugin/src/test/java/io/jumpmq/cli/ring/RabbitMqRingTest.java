@@ -1,0 +1,62 @@
+package io.jumpmq.cli.ring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.cli.common.Json;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The ring commands for users who run RabbitMQ. */
+class RabbitMqRingTest {
+    @ParameterizedTest
+    @CsvSource({"t0=0, 18.9%, 98.9%", "t0=2, 8.2%, 99.1%", "t9=0, 10.0%, 10.0%", "new=1, 9.1%, 9.1%"})
+    void aPreviewShowsTheMovementOnBothBrokers(String weight, String here, String there, @TempDir Path folder)
+            throws Exception {
+        String state = IntStream.range(0, 10)
+                .mapToObj(i -> "\"%d\": \"t%d\"".formatted(i, i))
+                .collect(joining(",", "{\"result\": \"ok\", \"buckets\": {", "}}"));
+        String file = Files.writeString(folder.resolve("ring.json"), state).toString();
+        assertThat(CommandLineRun.of("ring", "preview", "--file", file, "t3=1", weight)
+                        .out())
+                .contains(here + " of all keys move on JumpMQ", there + " of all keys move on RabbitMQ");
+        String json = CommandLineRun.of("ring", "set", "--dry-run", "--format=json", "--file", file, weight)
+                .out();
+        assertThat(RingReport.percent(
+                        Json.MAPPER.readTree(json).at("/rabbitmq/moved").asDouble()))
+                .isEqualTo(there);
+    }
+
+    @Test
+    void theAddressOfRabbitMqLeadsToTheFileOption() throws Exception {
+        HttpServer rabbit = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        rabbit.createContext("/api/overview", request -> {
+            request.sendResponseHeaders(200, 0);
+            request.getResponseBody().write("{\"product_name\": \"RabbitMQ\"}".getBytes(UTF_8));
+            request.close();
+        });
+        rabbit.createContext("/api/whoami", request -> {
+            request.sendResponseHeaders(200, -1);
+            request.close();
+        });
+        rabbit.start();
+        try {
+            String uri = "http://127.0.0.1:" + rabbit.getAddress().getPort();
+            assertThat(CommandLineRun.of("ring", "show", "my ring", "--uri", uri)
+                            .err())
+                    .contains("consistent_hash_exchange_ring_state 'my ring' -p /", "--file ring.json");
+        } finally {
+            rabbit.stop(0);
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.cli.ring;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.cli.uniformity;
+
+import org.jspecify.annotations.NullMarked;
