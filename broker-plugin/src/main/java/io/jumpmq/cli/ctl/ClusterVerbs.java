@@ -176,7 +176,7 @@ final class ClusterVerbs {
             throw CtlException.usage("the node count must be a number, not '" + arguments.get(0) + "'");
         }
         ctl.banner("Will wait for at least " + wanted + " nodes to join the cluster of "
-                + ctl.client().base() + ". Timeout: " + ctl.timeoutSeconds + " seconds.");
+                + ctl.client().target() + ". Timeout: " + ctl.timeoutSeconds + " seconds.");
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ctl.timeoutSeconds);
         while (online(ctl) < wanted) {
             if (System.nanoTime() - deadline > 0) {
