@@ -2,6 +2,7 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.AgreedRings;
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogDifference;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogLog.Decision;
 import io.jumpmq.broker.catalog.CatalogLog.Outcome;
@@ -394,7 +395,7 @@ final class CatalogReplica implements StateMachine {
 
     /** In parts, if there is much: a start in the middle goes on from there. */
     private void install(long index, List<Change> snapshot) throws IOException {
-        List<Change> changes = new ArrayList<>(machine.catalog().difference(snapshot));
+        List<Change> changes = new ArrayList<>(CatalogDifference.between(machine.catalog(), snapshot));
         changes.removeIf(Change.LogApplied.class::isInstance);
         changes.add(new Change.LogApplied(index));
         for (int from = 0, to; from < changes.size(); from = to) {

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Decisions;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Fitness;
@@ -264,7 +265,7 @@ public final class ClusterNode {
         return log.onLoop(() -> {
             Catalog catalog = log.catalog();
             return catalog.cluster().version() < ClusterRecord.NODE_LIFECYCLE
-                            || catalog.decide(stop).isEmpty()
+                            || Decisions.decide(catalog, stop).isEmpty()
                     ? CompletableFuture.completedFuture(null)
                     : log.commit(stop).exceptionally(failure -> null);
         });

@@ -1,7 +1,7 @@
 package io.jumpmq.store;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.QueueSite;
+import io.jumpmq.broker.catalog.SiteIds;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.store.catalog.CatalogRecovery;
@@ -51,7 +51,7 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
         Set<Long> deleted =
                 new HashSet<>(catalog.isAdopted() ? messages.log().index().queues() : catalog.queues());
         Incarnation self = catalog.incarnation();
-        deleted.removeAll(QueueSite.ids(current, self == null ? null : self.node()));
+        deleted.removeAll(SiteIds.in(current, self == null ? null : self.node()));
         return deleted;
     }
 

@@ -24,13 +24,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalog's state machine. {@link #decide} looks and answers with changes, {@link #apply} makes them; nothing else
- * changes anything, so that a restart, a replica and the live node come to the same state. One loop calls both; any thread
- * may read.
+ * The catalog's state. Only {@link #apply} changes it, so that a restart, a replica and the live node reach the same
+ * state. One loop writes; any thread may read.
  */
 public final class Catalog {
     private final ExchangeTypes types;
-    private final Decisions decisions;
     private final CatalogObserver observer;
     private final Access access = new Access();
     private final ClusterRecord cluster = new ClusterRecord();
@@ -46,7 +44,6 @@ public final class Catalog {
     /** A catalog without virtual hosts. */
     public Catalog(Iterable<ExchangeType> types, CatalogObserver observer) {
         this.types = new ExchangeTypes(types);
-        this.decisions = new Decisions(this, this.types);
         this.observer = observer;
     }
 
@@ -88,27 +85,16 @@ public final class Catalog {
         return routingVersion.get();
     }
 
-    /**
-     * Decides a command: the changes it takes, none when all is as wanted already. Whatever {@link #apply}, or the log, could
-     * refuse is refused here.
-     *
-     * @throws AmqpException when it is refused
-     */
-    public List<Change> decide(Command command) {
-        if (command instanceof Command.OfReplicas) {
-            cluster.requireReplication();
-        }
-        List<Change> changes = command.accept(decisions);
-        changes.forEach(ChangeCodec::require);
-        return changes;
-    }
-
     VirtualHost requireVhost(String name) {
         VirtualHost vhost = vhosts.get(name);
         if (vhost == null) {
             throw new AmqpException(ReplyCode.NOT_FOUND, "no vhost '" + name + "'");
         }
         return vhost;
+    }
+
+    ExchangeTypes types() {
+        return types;
     }
 
     Access access() {
@@ -283,20 +269,6 @@ public final class Catalog {
             }
         }
         return all;
-    }
-
-    /**
-     * The changes that make this catalog another one. What both have is not touched.
-     *
-     * @param other the changes that lead to it, such as a {@linkplain #snapshot snapshot}
-     * @throws InapplicableException when they lead nowhere
-     */
-    public List<Change> difference(List<Change> other) {
-        Catalog wanted = new Catalog(types.all(), CatalogObserver.NONE);
-        other.forEach(wanted::apply);
-        List<Change> then = new ArrayList<>(wanted.snapshot());
-        other.stream().filter(Change.RingNoted.class::isInstance).forEach(then::add);
-        return new CatalogDifference(snapshot(), then).changes();
     }
 
     /**

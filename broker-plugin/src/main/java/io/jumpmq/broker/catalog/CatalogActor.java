@@ -119,7 +119,7 @@ public final class CatalogActor implements CatalogLog.Machine {
      * @throws AmqpException when one is refused
      */
     public void prepare(List<Command> commands) {
-        commands.forEach(command -> catalog.applyAll(catalog.decide(command)));
+        commands.forEach(command -> catalog.applyAll(Decisions.decide(catalog, command)));
     }
 
     @Override
@@ -388,7 +388,7 @@ public final class CatalogActor implements CatalogLog.Machine {
 
     private static List<Change> decide(Catalog by, List<Command> commands, int index) {
         try {
-            return by.decide(commands.get(index));
+            return Decisions.decide(by, commands.get(index));
         } catch (AmqpException e) {
             throw new RefusedCommandException(index, e);
         }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The changes that make one catalog another one. What both have is not touched: its queues keep their messages, their consumers and
  * their places. The order of bindings comes out the same, too, for later decisions follow it.
  */
-final class CatalogDifference {
+public final class CatalogDifference {
     /** By its bytes: equal ones are one and the same change. */
     private final Map<ByteBuffer, Change> now = new LinkedHashMap<>();
 
@@ -34,12 +34,26 @@ final class CatalogDifference {
     private final Set<List<Object>> rebound = new HashSet<>();
 
     /**
+     * The changes that turn a catalog into another one. What both have is not touched.
+     *
+     * @param other the changes that lead to it, such as a {@linkplain Catalog#snapshot snapshot}
+     * @throws InapplicableException when they lead nowhere
+     */
+    public static List<Change> between(Catalog catalog, List<Change> other) {
+        Catalog wanted = new Catalog(catalog.exchangeTypes(), CatalogObserver.NONE);
+        other.forEach(wanted::apply);
+        List<Change> then = new ArrayList<>(wanted.snapshot());
+        other.stream().filter(Change.RingNoted.class::isInstance).forEach(then::add);
+        return new CatalogDifference(catalog.snapshot(), then).changes();
+    }
+
+    /**
      * Between two snapshots.
      *
      * @param now how things stand
      * @param then how they are to be
      */
-    CatalogDifference(List<Change> now, List<Change> then) {
+    private CatalogDifference(List<Change> now, List<Change> then) {
         now.forEach(change -> this.now.put(ByteBuffer.wrap(ChangeCodec.encode(change)), change));
         then.forEach(change -> this.then.put(ByteBuffer.wrap(ChangeCodec.encode(change)), change));
         now.forEach(change -> keysNow.add(key(change)));

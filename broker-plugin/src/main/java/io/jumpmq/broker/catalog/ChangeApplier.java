@@ -27,7 +27,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean exchangeDeclared(Change.ExchangeDeclared declared) {
         VirtualHost vhost = vhost(declared.vhost(), declared);
         ExchangeRecord exchange = new ExchangeRecord(declared, types.router(declared), types.delays(declared.type()));
-        QueueRecord holding = vhost.queue(HoldingQueues.nameFor(declared.name()));
+        QueueRecord holding = vhost.queue(HoldingNames.nameFor(declared.name()));
         if (holding != null && holding.isHolding()) {
             exchange.holdIn(holding);
         }

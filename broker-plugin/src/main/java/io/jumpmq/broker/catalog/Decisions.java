@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * What comes of each command, by the state of the catalog alone: no clock, no chance, no order but one that every node has. So
  * all nodes that have applied the same changes decide alike. Changes nothing.
  */
-final class Decisions implements Command.Visitor<List<Change>> {
+public final class Decisions implements Command.Visitor<List<Change>> {
     private final Catalog catalog;
     private final HoldingQueues holding;
     private final Topology topology;
@@ -23,14 +23,29 @@ final class Decisions implements Command.Visitor<List<Change>> {
     private final NodeLifecycle lifecycle;
     private final ReplicaOperations operations;
 
-    Decisions(Catalog catalog, ExchangeTypes types) {
+    private Decisions(Catalog catalog) {
         this.catalog = catalog;
         this.holding = new HoldingQueues(catalog);
-        this.topology = new Topology(types, holding);
+        this.topology = new Topology(catalog.types(), holding);
         this.locator = new QueueLocator(catalog);
         this.moves = new QueueMoves(catalog);
         this.lifecycle = new NodeLifecycle(catalog);
         this.operations = new ReplicaOperations(catalog);
+    }
+
+    /**
+     * Decides a command: the changes it takes, none when all is as wanted already. Whatever {@link Catalog#apply}, or the log, could
+     * refuse is refused here.
+     *
+     * @throws AmqpException when it is refused
+     */
+    public static List<Change> decide(Catalog catalog, Command command) {
+        if (command instanceof Command.OfReplicas) {
+            catalog.cluster().requireReplication();
+        }
+        List<Change> changes = command.accept(new Decisions(catalog));
+        changes.forEach(ChangeCodec::require);
+        return changes;
     }
 
     private VirtualHost vhost(Command.InVirtualHost command) {

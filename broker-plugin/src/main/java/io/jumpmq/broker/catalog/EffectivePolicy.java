@@ -18,7 +18,7 @@ public record EffectivePolicy(
             Comparator.comparingInt(Policy::priority).reversed().thenComparing(Policy::name);
 
     static EffectivePolicy of(Iterable<Policy> policies, Change.QueueDeclared queue) {
-        if (HoldingQueues.exchangeOf(queue.name(), queue.arguments()) != null) {
+        if (HoldingNames.exchangeOf(queue.name(), queue.arguments()) != null) {
             return NONE;
         }
         boolean quorum = QueueArguments.isQuorum(queue.arguments());

@@ -2,7 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
 
-import io.jumpmq.broker.elastic.ElasticSettings;
+import io.jumpmq.broker.queue.ElasticSettings;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;

@@ -1,9 +1,11 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.exchange.Declaration;
 import io.jumpmq.broker.exchange.ModulusHashExchange;
 import io.jumpmq.broker.exchange.RandomExchange;
 import io.jumpmq.broker.exchange.WaitingRouter;
 import io.jumpmq.plugin.ExchangeType;
+import io.jumpmq.plugin.NewExchange;
 import io.jumpmq.plugin.Router;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -33,7 +35,7 @@ final class ExchangeTypes {
         String routing = DelayedExchange.routingType(declared);
         boolean lacksRouting =
                 type instanceof DelayedExchange && (!types.containsKey(routing) || routing.equals(declared.type()));
-        return type == null || lacksRouting ? new WaitingRouter() : type.create(Topology.wanted(declared));
+        return type == null || lacksRouting ? new WaitingRouter() : type.create(wanted(declared));
     }
 
     /** Whether exchanges of this type have holding queues. */
@@ -70,5 +72,10 @@ final class ExchangeTypes {
             throw new AmqpException(ReplyCode.COMMAND_INVALID, what + " exchange type '" + name + "'");
         }
         return type;
+    }
+
+    /** What an exchange's router is made from. */
+    static NewExchange wanted(Change.ExchangeDeclared declared) {
+        return new Declaration(declared.vhost(), declared.name(), declared.arguments());
     }
 }

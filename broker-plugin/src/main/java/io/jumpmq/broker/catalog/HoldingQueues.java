@@ -1,29 +1,22 @@
 package io.jumpmq.broker.catalog;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
-import io.jumpmq.value.ShortString;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides about the quorum queues in which delayed exchanges keep their pending messages. Such a queue comes and goes with its exchange.
  * Replication treats it like any other; clients, policies and limits do not reach it.
  */
 final class HoldingQueues {
-    private static final String PREFIX = "amq.delayed.";
-    private static final String EXCHANGE = "x-delayed-exchange";
 
     private final Catalog catalog;
     private final QueueLocator locator;
@@ -33,22 +26,9 @@ final class HoldingQueues {
         this.locator = new QueueLocator(catalog);
     }
 
-    /** The name of an exchange's holding queue. */
-    static String nameFor(String exchange) {
-        return ShortString.fits(PREFIX + exchange)
-                ? PREFIX + exchange
-                : PREFIX + UUID.nameUUIDFromBytes(exchange.getBytes(UTF_8));
-    }
-
-    /** The exchange whose messages a queue holds; null for an ordinary queue. */
-    static @Nullable String exchangeOf(String queue, FieldTable arguments) {
-        String exchange = queue.startsWith(PREFIX) ? arguments.text(EXCHANGE) : null;
-        return exchange != null && nameFor(exchange).equals(queue) ? exchange : null;
-    }
-
     /** The changes that give a delayed exchange its holding queue, unless it has one. */
     List<Change> declare(VirtualHost vhost, Command.DeclareExchange exchange) {
-        QueueRecord existing = vhost.queue(nameFor(exchange.name()));
+        QueueRecord existing = vhost.queue(HoldingNames.nameFor(exchange.name()));
         if (existing != null && exchange.name().equals(existing.delayedExchange())) {
             return List.of();
         } else if (existing != null) {
@@ -69,8 +49,10 @@ final class HoldingQueues {
     }
 
     private static Change.QueueDeclared declaration(VirtualHost vhost, String exchange, long id, Incarnation home) {
-        FieldTable arguments = FieldTable.of(new TreeMap<>(Map.of(QueueArguments.TYPE, "quorum", EXCHANGE, exchange)));
-        return new Change.QueueDeclared(vhost.name(), nameFor(exchange), id, true, false, home, null, arguments);
+        FieldTable arguments =
+                FieldTable.of(new TreeMap<>(Map.of(QueueArguments.TYPE, "quorum", HoldingNames.EXCHANGE, exchange)));
+        return new Change.QueueDeclared(
+                vhost.name(), HoldingNames.nameFor(exchange), id, true, false, home, null, arguments);
     }
 
     /** Empty holding queues for the exchanges that these changes, which forget a node, would leave without one. */

@@ -37,7 +37,7 @@ public final class IgnoredSettings {
                     QueueArguments.NAMES,
                     ElasticArguments.NAMES,
                     List.of(
-                            PREFIX + QueueLocator.MASTER,
+                            PREFIX + LocatorArgument.MASTER,
                             GroupSize.INITIAL,
                             GroupSize.TARGET,
                             PREFIX + PlacementTag.POLICY_KEY))

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-import static io.jumpmq.broker.elastic.MemberOptions.MAX_WEIGHT;
+import static io.jumpmq.broker.queue.MemberOptions.MAX_WEIGHT;
 
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;

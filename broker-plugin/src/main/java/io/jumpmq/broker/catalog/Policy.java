@@ -125,9 +125,9 @@ public record Policy(
             "overflow value",
             PlacementTag.POLICY_KEY,
             "member placement tag",
-            QueueLocator.LEADER,
+            LocatorArgument.LEADER,
             "queue leader locator",
-            QueueLocator.MASTER,
+            LocatorArgument.MASTER,
             "queue master locator");
 
     private static final Set<String> KEYS = Stream.of(MIN_VALUES.keySet(), TEXTS.keySet(), Set.of(GroupSize.POLICY_KEY))

@@ -40,7 +40,7 @@ final class QueueArguments {
             "x-consumer-timeout",
             "x-queue-mode",
             "x-queue-version",
-            "x-" + QueueLocator.LEADER);
+            "x-" + LocatorArgument.LEADER);
 
     private static final int MAX_PRIORITIES = 255;
     private static final List<String> NOT_FOR_QUORUM = List.of(
@@ -172,9 +172,9 @@ final class QueueArguments {
         if (mode != null && !mode.equals("default") && !mode.equals("lazy")) {
             throw given.invalid("x-queue-mode", "\"unsupported queue mode '" + mode + "'\"");
         }
-        String locator = given.text("x-" + QueueLocator.LEADER);
-        if (locator != null && !QueueLocator.isKnown(locator)) {
-            throw given.invalid("x-" + QueueLocator.LEADER, "invalid_queue_locator_arg");
+        String locator = given.text("x-" + LocatorArgument.LEADER);
+        if (locator != null && !LocatorArgument.isKnown(locator)) {
+            throw given.invalid("x-" + LocatorArgument.LEADER, "invalid_queue_locator_arg");
         }
         OptionalLong version = given.number("x-queue-version", Long.MAX_VALUE);
         if (version.isPresent() && version.getAsLong() != 1 && version.getAsLong() != 2) {

@@ -8,7 +8,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,17 +15,6 @@ import org.jspecify.annotations.Nullable;
  * What only one connection may use stays with that connection's node. A quorum queue's home is its leader; its followers are chosen here too.
  */
 final class QueueLocator {
-    static final String LEADER = "queue-leader-locator";
-    static final String MASTER = "queue-master-locator";
-
-    /** RabbitMQ's names for the same, each of a time or a queue type of its own; "random" is no less even so. */
-    private static final Set<String> BALANCED = Set.of("balanced", "least-leaders", "min-masters", "random");
-
-    /** What {@code x-queue-leader-locator} may say. */
-    static boolean isKnown(String locator) {
-        return locator.equals("client-local") || BALANCED.contains(locator);
-    }
-
     private final Catalog catalog;
 
     QueueLocator(Catalog catalog) {
@@ -100,9 +88,9 @@ final class QueueLocator {
     }
 
     private static boolean isBalanced(Change.QueueDeclared queue, EffectivePolicy policy, boolean unlessSaid) {
-        String leader = wanted(queue, policy, LEADER);
-        String locator = leader == null ? wanted(queue, policy, MASTER) : leader;
-        return locator == null ? unlessSaid : BALANCED.contains(locator);
+        String leader = wanted(queue, policy, LocatorArgument.LEADER);
+        String locator = leader == null ? wanted(queue, policy, LocatorArgument.MASTER) : leader;
+        return locator == null ? unlessSaid : LocatorArgument.BALANCED.contains(locator);
     }
 
     private static @Nullable String wanted(Change.QueueDeclared queue, EffectivePolicy policy, String key) {

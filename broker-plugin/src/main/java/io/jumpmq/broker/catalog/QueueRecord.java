@@ -35,7 +35,7 @@ public final class QueueRecord implements Destination {
 
     QueueRecord(Change.QueueDeclared declared, EffectivePolicy policy) {
         this.declared = declared;
-        this.delayedExchange = HoldingQueues.exchangeOf(declared.name(), declared.arguments());
+        this.delayedExchange = HoldingNames.exchangeOf(declared.name(), declared.arguments());
         this.policy = policy;
         this.settings = QueueArguments.settings(declared, policy, memberWeights);
     }

@@ -1,13 +1,6 @@
 package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.node.Incarnation;
-import io.jumpmq.broker.node.NodeId;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Where messages of a queue lie.
@@ -15,32 +8,4 @@ import org.jspecify.annotations.Nullable;
  * @param node whose they are, as it lived when they came there
  * @param id what that node and its store know them by: another one each time that the queue moves
  */
-public record QueueSite(Incarnation node, long id) {
-    /** The ids of all sites where queues have messages, by the changes of a {@linkplain Catalog#snapshot snapshot}. */
-    public static Set<Long> ids(Iterable<Change> catalog) {
-        return ids(catalog, null);
-    }
-
-    /**
-     * The same without the replicas of other nodes. A queue's first replicas share one id, so a node needs this to tell that its own
-     * was dropped.
-     *
-     * @param node null: keep those of all nodes
-     */
-    public static Set<Long> ids(Iterable<Change> catalog, @Nullable NodeId node) {
-        Map<List<String>, Set<Long>> byQueue = new HashMap<>();
-        for (Change change : catalog) {
-            if (change instanceof Change.QueueDeclared declared) {
-                byQueue.put(List.of(declared.vhost(), declared.name()), Set.of(declared.id()));
-            } else if (change instanceof Change.ReplicasChanged changed && node != null) {
-                Replica own = changed.replicas().replicaOn(node);
-                byQueue.put(List.of(changed.vhost(), changed.name()), own == null ? Set.of() : Set.of(own.storeId()));
-            } else if (change instanceof Change.Placement placed) {
-                byQueue.put(List.of(placed.vhost(), placed.name()), placed.sites());
-            }
-        }
-        Set<Long> all = new HashSet<>();
-        byQueue.values().forEach(all::addAll);
-        return all;
-    }
-}
+public record QueueSite(Incarnation node, long id) {}

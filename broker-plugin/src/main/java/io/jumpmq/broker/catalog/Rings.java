@@ -144,7 +144,7 @@ public final class Rings {
     static Map<Destination, Integer> wanted(VirtualHost vhost, List<Command.Weight> weights) {
         Map<Destination, Integer> wanted = new LinkedHashMap<>();
         for (Command.Weight weight : weights) {
-            Destination destination = Topology.destination(vhost, weight.kind(), weight.destination());
+            Destination destination = vhost.requireDestination(weight.kind(), weight.destination());
             if (weight.weight() < 0 || weight.weight() > Ring.MAX_WEIGHT) {
                 throw new AmqpException(
                         ReplyCode.PRECONDITION_FAILED,
@@ -217,7 +217,7 @@ public final class Rings {
         }
         List<RingState.Run<RingMember>> runs = new ArrayList<>();
         for (Command.Weight run : array.runs()) {
-            Destination destination = Topology.destination(vhost, run.kind(), run.destination());
+            Destination destination = vhost.requireDestination(run.kind(), run.destination());
             runs.add(new RingState.Run<>(new RingMember(destination), run.weight()));
         }
         try {

@@ -3,11 +3,9 @@ package io.jumpmq.broker.catalog;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.exchange.BindingRecord;
-import io.jumpmq.broker.exchange.Declaration;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.plugin.ExchangeType;
-import io.jumpmq.plugin.NewExchange;
 import io.jumpmq.plugin.RefusedException;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -60,7 +58,7 @@ final class Topology {
                 declare.internal(),
                 declare.arguments(),
                 declare.connection().node());
-        accept(() -> type.create(wanted(declared)));
+        accept(() -> type.create(ExchangeTypes.wanted(declared)));
         if (!types.delays(declare.type())) {
             return List.of(declared);
         }
@@ -68,11 +66,6 @@ final class Topology {
                 new ArrayList<>(holding.declare(vhost, declare)); // First, since publishers see each change.
         changes.add(declared);
         return changes;
-    }
-
-    /** What an exchange's router is made from. */
-    static NewExchange wanted(Change.ExchangeDeclared declared) {
-        return new Declaration(declared.vhost(), declared.name(), declared.arguments());
     }
 
     /** Lets a type of exchange refuse what makes no sense to it. */
@@ -99,7 +92,7 @@ final class Topology {
         if (exchange == null) {
             return List.of();
         }
-        requireNotDefault(delete.name());
+        VirtualHost.requireNotDefault(delete.name());
         if (delete.name().startsWith(RESERVED)) {
             throw new AmqpException(ReplyCode.ACCESS_REFUSED, "deletion of system " + exchange + " not allowed");
         }
@@ -131,7 +124,7 @@ final class Topology {
         if (declare.name().isEmpty()) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "a queue needs a name");
         }
-        if (knowsElastic && HoldingQueues.exchangeOf(declare.name(), declare.arguments()) != null) {
+        if (knowsElastic && HoldingNames.exchangeOf(declare.name(), declare.arguments()) != null) {
             throw new AmqpException(
                     ReplyCode.ACCESS_REFUSED, "queue name '" + declare.name() + "' contains reserved prefix 'amq.*'");
         }
@@ -169,7 +162,7 @@ final class Topology {
     List<Change> bind(VirtualHost vhost, Command.Bind bind) {
         Destination destination = destination(vhost, bind.kind(), bind.destination(), bind.connection());
         ExchangeRecord source = vhost.requireExchange(bind.source());
-        requireNotDefault(bind.source());
+        VirtualHost.requireNotDefault(bind.source());
         source.requireType();
         requireShort("routing key", bind.key());
         BindingRecord binding = new BindingRecord(destination, bind.key(), bind.arguments());
@@ -186,13 +179,6 @@ final class Topology {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     what + " must not be longer than " + ShortString.MAX_BYTES + " bytes");
-        }
-    }
-
-    /** Its bindings are the queues that there are: nobody makes or takes one, whichever way the command comes. */
-    private static void requireNotDefault(String exchange) {
-        if (exchange.equals(VirtualHost.DEFAULT_EXCHANGE)) {
-            throw new AmqpException(ReplyCode.ACCESS_REFUSED, "operation not permitted on the default exchange");
         }
     }
 
@@ -213,25 +199,6 @@ final class Topology {
                 : List.of();
     }
 
-    private static Destination destination(
-            VirtualHost vhost, DestinationKind kind, String name, ConnectionId connection) {
-        Destination destination = destination(vhost, kind, name);
-        return destination instanceof QueueRecord queue ? queue.requireAccess(connection) : destination;
-    }
-
-    /**
-     * What a binding may lead to.
-     *
-     * @throws AmqpException NOT_FOUND when it is not there, ACCESS_REFUSED when it is the default exchange
-     */
-    static Destination destination(VirtualHost vhost, DestinationKind kind, String name) {
-        if (kind == DestinationKind.QUEUE) {
-            return vhost.requireQueue(name).requireOrdinary();
-        }
-        requireNotDefault(name);
-        return vhost.requireExchange(name);
-    }
-
     List<Change> deleteQueue(VirtualHost vhost, Command.DeleteQueue delete) {
         QueueRecord queue = vhost.queue(delete.name());
         return queue == null || queue.id() != delete.id()
@@ -245,5 +212,11 @@ final class Topology {
         vhost.queuesInOrder().forEach(removal::queue);
         vhost.exchangesInOrder().forEach(removal::exchange);
         return removal.changes();
+    }
+
+    private static Destination destination(
+            VirtualHost vhost, DestinationKind kind, String name, ConnectionId connection) {
+        Destination destination = vhost.requireDestination(kind, name);
+        return destination instanceof QueueRecord queue ? queue.requireAccess(connection) : destination;
     }
 }

@@ -397,4 +397,24 @@ public final class VirtualHost {
         }
         return keys;
     }
+
+    /**
+     * What a binding may lead to.
+     *
+     * @throws AmqpException NOT_FOUND when it is not there, ACCESS_REFUSED when it is the default exchange
+     */
+    Destination requireDestination(DestinationKind kind, String name) {
+        if (kind == DestinationKind.QUEUE) {
+            return requireQueue(name).requireOrdinary();
+        }
+        requireNotDefault(name);
+        return requireExchange(name);
+    }
+
+    /** Its bindings are the queues that there are: nobody makes or takes one, whichever way the command comes. */
+    static void requireNotDefault(String exchange) {
+        if (exchange.equals(VirtualHost.DEFAULT_EXCHANGE)) {
+            throw new AmqpException(ReplyCode.ACCESS_REFUSED, "operation not permitted on the default exchange");
+        }
+    }
 }

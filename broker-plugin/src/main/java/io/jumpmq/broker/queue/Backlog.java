@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A queue's ready messages, in memory or paged out. Its {@link Feed} takes them out for delivery. */
-sealed interface Backlog permits PriorityBacklog, BucketBacklog, DelayBacklog {
+interface Backlog {
     int count();
 
     /** Size of the bodies. */

@@ -1,8 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.ArrivalTimes;
-import io.jumpmq.broker.elastic.ElasticSettings;
-import io.jumpmq.broker.elastic.KeySpread;
 import io.jumpmq.broker.message.Message;
 import java.util.Objects;
 import java.util.function.Consumer;

@@ -1,7 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.BucketHeap;
-import io.jumpmq.broker.elastic.PositionLine;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.BucketHeap;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;

@@ -1,8 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.BucketHeap;
-import io.jumpmq.broker.elastic.ElasticSettings;
-import io.jumpmq.broker.elastic.PositionLine;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.BucketHeap;
-import io.jumpmq.broker.elastic.ElasticSettings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -172,7 +170,7 @@ final class ElasticFeed implements Feed {
 
     @Override
     public boolean isLoadingFor(QueueConsumer consumer) {
-        ElasticMember member = consumer.member;
+        ElasticMember member = ElasticMember.of(consumer);
         return loads.isInFlight() && member != null && member.active == consumer && !member.pagedOut.isEmpty();
     }
 

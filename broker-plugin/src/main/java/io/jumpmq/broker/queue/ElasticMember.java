@@ -1,12 +1,11 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.BucketHeap;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A member of an elastic queue: its consumers, and the buckets from which its active consumer may get a message. */
-final class ElasticMember {
+final class ElasticMember implements QueueConsumer.Member {
     final String id;
 
     /** By descending priority, then by age. The first is active; the others stand by. */
@@ -40,5 +39,9 @@ final class ElasticMember {
     /** How many messages it is behind. As many as it has in flight do not count: these may only wait for their busy buckets. */
     int lag() {
         return active == null ? ready : Math.max(0, ready - active.unacknowledged);
+    }
+
+    static @Nullable ElasticMember of(@Nullable QueueConsumer consumer) {
+        return consumer == null ? null : (ElasticMember) consumer.member;
     }
 }

@@ -1,8 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.ElasticSettings;
-import io.jumpmq.broker.elastic.MemberOptions;
-import io.jumpmq.broker.elastic.Roster;
 import io.jumpmq.ring.Assignment;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -69,7 +66,7 @@ final class ElasticMembers implements Dispatcher {
     public void remove(List<QueueConsumer> leaving) {
         exclusive = leaving.contains(exclusive) ? null : exclusive;
         for (QueueConsumer consumer : leaving) {
-            ElasticMember member = Objects.requireNonNull(consumer.member);
+            ElasticMember member = Objects.requireNonNull(ElasticMember.of(consumer));
             member.consumers.remove(consumer);
             activate(member);
         }
@@ -129,8 +126,9 @@ final class ElasticMembers implements Dispatcher {
 
     @Override
     public void resume(@Nullable QueueConsumer consumer) {
-        if (consumer != null && consumer.member != null) {
-            buckets.wake(consumer.member);
+        ElasticMember member = ElasticMember.of(consumer);
+        if (member != null) {
+            buckets.wake(member);
         }
     }
 

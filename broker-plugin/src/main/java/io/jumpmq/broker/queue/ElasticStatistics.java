@@ -1,8 +1,6 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.ElasticFigures;
-import io.jumpmq.broker.elastic.ElasticSnapshot;
-import io.jumpmq.broker.elastic.ElasticSnapshot.State;
+import io.jumpmq.broker.queue.ElasticSnapshot.State;
 import io.jumpmq.ring.Assignment;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,7 +43,8 @@ final class ElasticStatistics {
         ready.buckets.forEach(line -> {
             String owner = assignment.ownerOf(line.number);
             QueueConsumer consumer = line.holder();
-            String holder = consumer == null || consumer.member == null ? null : consumer.member.id;
+            ElasticMember holding = ElasticMember.of(consumer);
+            String holder = holding == null ? null : holding.id;
             long waited = line.waitingSinceMillis == QueueEntry.NEVER ? -1 : nowMillis - line.waitingSinceMillis;
             buckets.set(
                     line.number,

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Decides which message leaves a {@link Backlog} next, and for which consumer. It drops what is expired or over the length limit, and
  * loads what is paged out.
  */
-sealed interface Feed permits HeadFeed, ElasticFeed, DelayFeed {
+interface Feed {
     void adopt(QueueSettings settings, long nowMillis);
 
     QueueLimits limits();

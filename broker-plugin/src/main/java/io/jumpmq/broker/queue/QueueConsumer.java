@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.MemberOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * the end.
  */
 public final class QueueConsumer {
+    /** A group of consumers that a dispatcher treats as one. */
+    interface Member {}
+
     /** A window that no bytes in flight can open again. */
     private static final int SHUT_WINDOW = Integer.MIN_VALUE / 2;
 
@@ -47,7 +49,7 @@ public final class QueueConsumer {
     boolean inRotation;
 
     /** Its member of an elastic queue, also after it has left. */
-    @Nullable ElasticMember member;
+    @Nullable Member member;
 
     boolean standsBy;
 

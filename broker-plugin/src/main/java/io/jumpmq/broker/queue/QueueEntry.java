@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There is one of these for each message that a queue has in memory: 56 bytes, fields in this order for their reason only.
  */
-public sealed class QueueEntry permits QueueEntry.Stamped, BucketEntry {
+public class QueueEntry {
     /** For {@link #expiresAtMillis}: never. */
     static final long NEVER = Long.MAX_VALUE;
 

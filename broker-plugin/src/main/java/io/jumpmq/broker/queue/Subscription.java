@@ -1,7 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.MemberOptions;
-
 /**
  * The terms on which a consumer is served.
  *

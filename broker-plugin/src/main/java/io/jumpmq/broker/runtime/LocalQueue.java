@@ -2,8 +2,6 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaSet;
-import io.jumpmq.broker.elastic.ElasticFigures;
-import io.jumpmq.broker.elastic.ElasticSnapshot;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -12,6 +10,8 @@ import io.jumpmq.broker.queue.ConsumerExit;
 import io.jumpmq.broker.queue.DeleteRequest;
 import io.jumpmq.broker.queue.DeleteResult;
 import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.ElasticFigures;
+import io.jumpmq.broker.queue.ElasticSnapshot;
 import io.jumpmq.broker.queue.Fetched;
 import io.jumpmq.broker.queue.HomeCongestion;
 import io.jumpmq.broker.queue.LogListener;

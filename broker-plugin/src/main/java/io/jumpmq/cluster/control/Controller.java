@@ -3,6 +3,7 @@ package io.jumpmq.cluster.control;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Decisions;
 import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.NodeTags;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -137,8 +138,10 @@ public final class Controller {
         Catalog catalog = host.catalog();
         if (!hasRehearsed && catalog.replicas().replicasOn(self.node()) > 0) {
             hasRehearsed = true;
-            catalog.decide(new Command.ReportReach(
-                    catalog.cluster().availability().version(), List.of(self.node()), List.of()));
+            Decisions.decide(
+                    catalog,
+                    new Command.ReportReach(
+                            catalog.cluster().availability().version(), List.of(self.node()), List.of()));
         }
     }
 

@@ -1,9 +1,9 @@
 package io.jumpmq.cluster.failover;
 
-import io.jumpmq.broker.elastic.MemberOptions;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.ConsumeOutcome;
 import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.MemberOptions;
 import io.jumpmq.broker.queue.Resumption;
 import io.jumpmq.broker.queue.Settlement;
 import io.jumpmq.broker.queue.Subscriber;

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.router;
 
+import io.jumpmq.broker.catalog.CatalogDifference;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.InapplicableException;
@@ -57,7 +58,7 @@ final class CatalogFollower {
         }
         LogEntry snapshot = LogEntry.read(in);
         if (snapshot.index() > index()) {
-            apply(snapshot, machine.catalog().difference(translated(snapshot)));
+            apply(snapshot, CatalogDifference.between(machine.catalog(), translated(snapshot)));
         }
     }
 

@@ -3,7 +3,7 @@ package io.jumpmq.store.catalog;
 import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.QueueSite;
+import io.jumpmq.broker.catalog.SiteIds;
 import io.jumpmq.store.disk.NotWrittenException;
 import io.jumpmq.store.disk.StoreFailure;
 import java.io.IOException;
@@ -157,7 +157,7 @@ public final class JournalRecorder implements CatalogRecorder {
     /** Queues with messages that this catalog does not have: they are deleted, and their messages will be. */
     private Set<Long> beyond(List<Change> catalog) {
         Set<Long> beyond = new HashSet<>(queues.get());
-        beyond.removeAll(QueueSite.ids(catalog));
+        beyond.removeAll(SiteIds.in(catalog));
         return beyond;
     }
 }

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.catalog.QueueSite;
 import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.catalog.SiteIds;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.store.StoreDisks;
@@ -104,7 +105,7 @@ final class StoreRepair {
     /** The ids that have messages, but no queue in this catalog. */
     private static Set<Long> queuesBeyond(StoreRecovery found, List<Change> catalog) {
         Set<Long> beyond = new HashSet<>(found.messages().log().index().queues());
-        beyond.removeAll(QueueSite.ids(catalog));
+        beyond.removeAll(SiteIds.in(catalog));
         return beyond;
     }
 
@@ -303,7 +304,7 @@ final class StoreRepair {
     /** The ids of queues whose deletion the catalog has recorded, even if the message log has lost it. */
     private Set<Long> deletedQueues() {
         Set<Long> deleted = new HashSet<>(found.catalog().queues());
-        deleted.removeAll(QueueSite.ids(found.catalog().plain()));
+        deleted.removeAll(SiteIds.in(found.catalog().plain()));
         return deleted;
     }
 

@@ -200,8 +200,8 @@ class CatalogTest {
 
     @Test
     void whatIsDecidedIsNotDoneUntilItIsApplied() {
-        List<Change> changes =
-                catalog.decide(new Command.DeclareQueue(V, "q", true, false, false, FieldTable.EMPTY, CONNECTION));
+        List<Change> changes = Decisions.decide(
+                catalog, new Command.DeclareQueue(V, "q", true, false, false, FieldTable.EMPTY, CONNECTION));
         assertThat(vhost().queue("q")).isNull();
         long version = catalog.routingVersion();
         changes.forEach(catalog::apply);

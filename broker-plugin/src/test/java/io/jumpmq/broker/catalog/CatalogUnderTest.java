@@ -26,7 +26,7 @@ final class CatalogUnderTest implements CatalogObserver {
     }
 
     List<Change> run(Command command) {
-        List<Change> changes = catalog.decide(command);
+        List<Change> changes = Decisions.decide(catalog, command);
         changes.forEach(catalog::apply);
         return changes;
     }

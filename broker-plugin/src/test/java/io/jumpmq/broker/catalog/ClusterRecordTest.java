@@ -44,7 +44,7 @@ class ClusterRecordTest {
     /** As it goes over the wire and into a journal. */
     private void perform(Command command) {
         Command received = Objects.requireNonNull(CommandCodec.decode(ByteBuffer.wrap(CommandCodec.encode(command))));
-        catalog.decide(received).forEach(change -> catalog.apply(recorded(change)));
+        Decisions.decide(catalog, received).forEach(change -> catalog.apply(recorded(change)));
     }
 
     private static Change recorded(Change change) {
@@ -60,7 +60,7 @@ class ClusterRecordTest {
         assertThatThrownBy(() -> perform(new Command.AdmitMember(member(new Incarnation(NodeId.of(0, 3), 1), "n2"), 1)))
                 .isInstanceOf(AmqpException.class)
                 .hasMessageContaining("already has a different node named 'n2'");
-        assertThat(catalog.decide(new Command.AdmitMember(member(TWO, "n2"), 1)))
+        assertThat(Decisions.decide(catalog, new Command.AdmitMember(member(TWO, "n2"), 1)))
                 .as("it is one already")
                 .isEmpty();
     }
@@ -94,8 +94,8 @@ class ClusterRecordTest {
                         "/", Policy.of("p", "", Policy.Target.QUEUES, 0, Map.of("delivery-limit", -1L), false)))) {
             Catalog alone = empty();
             ClusterRecord.founding(new UUID(1, 2), member(ONE, "n1")).forEach(alone::apply);
-            alone.decide(new Command.CreateVhost("/", "", Set.of())).forEach(alone::apply);
-            assertThat(alone.decide(command)).hasSize(2).endsWith(new Change.CatalogVersionRaised(3));
+            Decisions.decide(alone, new Command.CreateVhost("/", "", Set.of())).forEach(alone::apply);
+            assertThat(Decisions.decide(alone, command)).hasSize(2).endsWith(new Change.CatalogVersionRaised(3));
         }
     }
 

@@ -29,8 +29,7 @@ class DeletionProtectionTest {
         CatalogUnderTest other = new CatalogUnderTest();
         for (boolean on : new boolean[] {true, false}) {
             node.run(on ? PROTECT : UNPROTECT);
-            new CatalogDifference(other.catalog.snapshot(), node.catalog.snapshot())
-                    .changes()
+            CatalogDifference.between(other.catalog, node.catalog.snapshot())
                     .forEach(other.catalog::apply);
             assertThat(other.vhost().isProtected()).isEqualTo(on);
         }

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.jumpmq.broker.cluster.Member;
-import io.jumpmq.broker.elastic.ElasticSettings;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.broker.queue.ElasticSettings;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
@@ -203,11 +203,11 @@ class ElasticDeclarationTest {
         catalog.run(new Command.DeleteQueue(V, "q", 1));
         assertThat(catalog.queue("q", ELASTIC).memberWeights()).isEmpty();
         catalog.run(weight("a", 3));
-        follower.catalog.applyAll(follower.catalog.difference(catalog.catalog.snapshot()));
+        follower.catalog.applyAll(CatalogDifference.between(follower.catalog, catalog.catalog.snapshot()));
         assertThat(follower.vhost().requireQueue("q").memberWeights()).isEqualTo(Map.of("a", 3));
 
         catalog.run(weight("a", MemberWeight.UNSET));
-        follower.catalog.applyAll(follower.catalog.difference(catalog.catalog.snapshot()));
+        follower.catalog.applyAll(CatalogDifference.between(follower.catalog, catalog.catalog.snapshot()));
         assertThat(follower.vhost().requireQueue("q").memberWeights()).isEmpty();
     }
 

@@ -110,7 +110,7 @@ class NodeLifecycleTest {
         assertThat(lagging.cluster().evicted(ABSENT)).containsExactly(OWNER);
         catalog.run(end);
         assertThat(catalog.catalog.cluster().evicted(ABSENT)).isEmpty();
-        lagging.difference(catalog.catalog.snapshot()).forEach(lagging::apply);
+        CatalogDifference.between(lagging, catalog.catalog.snapshot()).forEach(lagging::apply);
         assertThat(lagging.snapshot()).isEqualTo(catalog.catalog.snapshot());
     }
 }

@@ -135,7 +135,7 @@ class QueueMovesTest {
         step(Step.HOLD, 1);
         CatalogUnderTest behind = new CatalogUnderTest();
         before.forEach(behind.catalog::apply);
-        assertThat(behind.catalog.difference(catalog.catalog.snapshot()))
+        assertThat(CatalogDifference.between(behind.catalog, catalog.catalog.snapshot()))
                 .filteredOn(change -> change instanceof Change.QueueDeleted
                         || change instanceof Change.QueueDeclared
                         || change instanceof Change.QueuePlaced)

@@ -131,7 +131,7 @@ class ReplicaDecisionsTest {
     @Test
     void aDeposedLeaderCannotDeleteItsQueue() {
         Command delete = new Command.DeleteLedQueue(V, "q", cluster.queue("q").id(), set().epoch());
-        assertThat(cluster.catalog.decide(delete)).containsExactly(new Change.QueueDeleted(V, "q"));
+        assertThat(Decisions.decide(cluster.catalog, delete)).containsExactly(new Change.QueueDeleted(V, "q"));
         cluster.down(1);
         assertThatThrownBy(() -> cluster.run(delete)).hasMessageContaining("changed during its deletion");
     }

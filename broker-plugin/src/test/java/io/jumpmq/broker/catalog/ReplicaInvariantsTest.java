@@ -62,7 +62,7 @@ class ReplicaInvariantsTest {
             Catalog behind = ReplicatedCatalog.empty(installing);
             behind.applyAll(midway);
             installing.reported.clear();
-            behind.applyAll(behind.difference(catalog.snapshot()));
+            behind.applyAll(CatalogDifference.between(behind, catalog.snapshot()));
             assertSame(behind, installing);
         }
 

@@ -54,7 +54,7 @@ final class ReplicatedCatalog {
     }
 
     List<Change> run(Command command) {
-        List<Change> changes = catalog.decide(command);
+        List<Change> changes = Decisions.decide(catalog, command);
         catalog.applyAll(changes);
         return changes;
     }

@@ -52,7 +52,7 @@ class WaitingExchangeTest {
         }
 
         List<Change> run(Command command) {
-            List<Change> changes = catalog.decide(command);
+            List<Change> changes = Decisions.decide(catalog, command);
             changes.forEach(catalog::apply);
             journal.addAll(changes);
             return changes;

@@ -111,7 +111,7 @@ class ZonesTest {
         assertThat(lagging.cluster().tagsOf(node(2)).values().text("az")).isEqualTo("b");
         cluster.run(new Command.TagNode(node(2), NodeTags.NONE));
         cluster.run(new Command.ForgetMember(node(3)));
-        lagging.applyAll(lagging.difference(cluster.catalog.snapshot()));
+        lagging.applyAll(CatalogDifference.between(lagging, cluster.catalog.snapshot()));
         assertThat(nodes(2, 3)).map(lagging.cluster()::tagsOf).containsOnly(NodeTags.NONE);
     }
 

@@ -2,8 +2,6 @@ package io.jumpmq.broker.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.broker.elastic.ElasticSettings;
-import io.jumpmq.broker.elastic.ElasticSnapshot;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.hash.ElasticHash;
 import java.util.ArrayList;

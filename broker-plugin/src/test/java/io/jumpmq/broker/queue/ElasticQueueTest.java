@@ -3,10 +3,7 @@ package io.jumpmq.broker.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.elastic.ElasticSettings;
-import io.jumpmq.broker.elastic.ElasticSnapshot;
-import io.jumpmq.broker.elastic.ElasticSnapshot.State;
-import io.jumpmq.broker.elastic.MemberOptions;
+import io.jumpmq.broker.queue.ElasticSnapshot.State;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;
 import java.util.ArrayList;

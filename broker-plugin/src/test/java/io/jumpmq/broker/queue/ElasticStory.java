@@ -3,9 +3,6 @@ package io.jumpmq.broker.queue;
 import static io.jumpmq.broker.queue.ElasticModel.idOf;
 import static io.jumpmq.broker.queue.ElasticModel.require;
 
-import io.jumpmq.broker.elastic.ElasticSettings;
-import io.jumpmq.broker.elastic.ElasticSnapshot;
-import io.jumpmq.broker.elastic.MemberOptions;
 import io.jumpmq.broker.queue.ElasticModel.Item;
 import io.jumpmq.broker.queue.ElasticModel.Unsettled;
 import io.jumpmq.ring.Assignment;

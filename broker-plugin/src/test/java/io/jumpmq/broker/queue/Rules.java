@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.elastic.ElasticSettings;
 import io.jumpmq.broker.queue.QueueSettings.Overflow;
 import java.util.OptionalInt;
 import java.util.OptionalLong;

@@ -2,9 +2,9 @@ package io.jumpmq.cluster.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.elastic.MemberOptions;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.MemberOptions;
 import io.jumpmq.broker.queue.Resumed;
 import io.jumpmq.broker.queue.Subscription;
 import io.jumpmq.cluster.link.MessageReader;

@@ -1,7 +1,7 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.elastic.MemberOptions;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.MemberOptions;
 import io.jumpmq.broker.queue.Origin;
 import io.jumpmq.broker.queue.Resumed;
 import io.jumpmq.broker.queue.Resumption;

@@ -3,8 +3,8 @@ package io.jumpmq.session.amqp10;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.elastic.ElasticSnapshot;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.ElasticSnapshot;
 import io.jumpmq.broker.queue.QueueReply;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;

@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Decisions;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -62,16 +63,17 @@ class CatalogJournalTest {
             Incarnation last = opened.found().incarnation();
             Incarnation incarnation = last == null ? TestIds.NODE : last.next(0);
             client = new ConnectionId(incarnation, 1);
-            catalog.decide(new Command.ReleaseNode(incarnation)).forEach(catalog::apply);
+            Decisions.decide(catalog, new Command.ReleaseNode(incarnation)).forEach(catalog::apply);
             journal.belongTo(incarnation);
             if (catalog.vhost(V) == null) {
-                catalog.decide(new Command.CreateVhost(V, "", Set.of())).forEach(catalog::apply);
+                Decisions.decide(catalog, new Command.CreateVhost(V, "", Set.of()))
+                        .forEach(catalog::apply);
             }
             journal.snapshot(catalog.snapshot(), Set.of());
         }
 
         void run(Command command) throws IOException {
-            List<Change> changes = catalog.decide(command);
+            List<Change> changes = Decisions.decide(catalog, command);
             changes.forEach(catalog::apply);
             assertThat(journal.append(changes, false)).isTrue();
         }
@@ -196,7 +198,8 @@ class CatalogJournalTest {
         for (String queue : List.of("t1", "t2")) {
             QueueRecord record = Objects.requireNonNull(
                     Objects.requireNonNull(first.catalog.vhost(V)).queue(queue));
-            first.catalog.decide(new Command.DeleteQueue(V, queue, record.id())).forEach(first.catalog::apply);
+            Decisions.decide(first.catalog, new Command.DeleteQueue(V, queue, record.id()))
+                    .forEach(first.catalog::apply);
         }
         assertThat(again.ring().subList(1, again.ring().size()))
                 .containsExactlyInAnyOrderElementsOf(
@@ -343,7 +346,7 @@ class CatalogJournalTest {
                     false,
                     FieldTable.EMPTY,
                     TestIds.NODE.next(0).operator());
-            List<Change> some = catalog.decide(declare);
+            List<Change> some = Decisions.decide(catalog, declare);
             some.forEach(catalog::apply);
             changes.addAll(some);
         }

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogDifference;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ChangeCodec;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.CommandCodec;
+import io.jumpmq.broker.catalog.Decisions;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.MemberWeight;
@@ -206,7 +208,7 @@ class DecisionsTest {
         for (int i = 0; i < 700; i++) {
             List<Change> changes;
             try {
-                changes = catalog.decide(commands.next());
+                changes = Decisions.decide(catalog, commands.next());
             } catch (AmqpException e) {
                 assertThat(essence(catalog)).as("after '%s'", e.getMessage()).isEqualTo(before);
                 refused++;
@@ -279,15 +281,15 @@ class DecisionsTest {
         int differences = 0;
         for (int i = 0; i < 1_500; i++) {
             try {
-                first.decide(commands.next()).forEach(first::apply);
+                Decisions.decide(first, commands.next()).forEach(first::apply);
             } catch (AmqpException e) {
                 continue; // It has changed nothing.
             }
             if (when.nextInt(25) == 0) {
-                List<Change> difference = behind.difference(first.snapshot());
+                List<Change> difference = CatalogDifference.between(behind, first.snapshot());
                 difference.forEach(change -> behind.apply(recorded(change)));
                 assertThat(encoded(behind.snapshot())).as("seed %d", seed).isEqualTo(encoded(first.snapshot()));
-                assertThat(behind.difference(first.snapshot())).isEmpty();
+                assertThat(CatalogDifference.between(behind, first.snapshot())).isEmpty();
                 differences += difference.size();
             }
         }
@@ -335,7 +337,7 @@ class DecisionsTest {
 
     private static List<Change> decided(Catalog catalog, Command command) {
         try {
-            return catalog.decide(command);
+            return Decisions.decide(catalog, command);
         } catch (AmqpException e) {
             return List.of();
         }
@@ -368,7 +370,7 @@ class DecisionsTest {
                             "/",
                             Policy.of("p", "", Policy.Target.ALL, 0, Map.of("dead-letter-exchange", text), false)))) {
                 try {
-                    catalog.decide(command).forEach(DecisionsTest::recorded);
+                    Decisions.decide(catalog, command).forEach(DecisionsTest::recorded);
                 } catch (AmqpException e) {
                     assertThat(e.getMessage()).contains("is too large to store; the limit is " + Change.MAX_BYTES);
                     refused++;
@@ -436,7 +438,7 @@ class DecisionsTest {
     }
 
     private static void run(Catalog catalog, Command command) {
-        catalog.decide(command).forEach(catalog::apply);
+        Decisions.decide(catalog, command).forEach(catalog::apply);
     }
 
     /** Step by step a ring can come to any shape, and no client could mend one that cannot be kept. */
@@ -461,7 +463,7 @@ class DecisionsTest {
         Collections.nCopies(Ring.MAX_WEIGHT, single).forEach(runs::addAll);
         Command restore = new Command.RestoreRing(
                 "/", "ch", new Command.RingArray(HashAlgorithm.JUMP, 5, runs), OptionalLong.empty());
-        assertThatThrownBy(() -> catalog.decide(restore))
+        assertThatThrownBy(() -> Decisions.decide(catalog, restore))
                 .isInstanceOf(AmqpException.class)
                 .hasMessageMatching("a ring of \\d+ bytes is too large to store; the limit is " + Change.MAX_BYTES);
         Iterable<RingState.Run<String>> named = () -> runs.stream()

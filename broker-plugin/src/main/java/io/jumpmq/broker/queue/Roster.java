@@ -1,4 +1,4 @@
-package io.jumpmq.broker.elastic;
+package io.jumpmq.broker.queue;
 
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;

@@ -1,4 +1,4 @@
-package io.jumpmq.broker.elastic;
+package io.jumpmq.broker.queue;
 
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.hash.ElasticHash;

@@ -1,4 +1,4 @@
-package io.jumpmq.broker.elastic;
+package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.exchange.KeySource;
 import io.jumpmq.broker.message.Message;

@@ -1,4 +1,4 @@
-package io.jumpmq.broker.elastic;
+package io.jumpmq.broker.queue;
 
 /**
  * An elastic queue's statistics. The counters start when its leader does.

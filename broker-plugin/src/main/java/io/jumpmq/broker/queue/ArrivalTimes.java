@@ -1,4 +1,4 @@
-package io.jumpmq.broker.elastic;
+package io.jumpmq.broker.queue;
 
 import java.util.ArrayList;
 import java.util.List;

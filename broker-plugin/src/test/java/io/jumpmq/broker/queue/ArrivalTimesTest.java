@@ -1,4 +1,4 @@
-package io.jumpmq.broker.elastic;
+package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.jumpmq.broker.elastic;
+package io.jumpmq.broker.queue;
 
 import io.jumpmq.ring.Ring;
 import org.jspecify.annotations.Nullable;

@@ -1,0 +1,42 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.node.NodeId;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the store ids that a catalog uses. */
+public final class SiteIds {
+    private SiteIds() {}
+
+    /** The ids of all sites where queues have messages, by the changes of a {@linkplain Catalog#snapshot snapshot}. */
+    public static Set<Long> in(Iterable<Change> catalog) {
+        return in(catalog, null);
+    }
+
+    /**
+     * The same without the replicas of other nodes. A queue's first replicas share one id, so a node needs this to tell that its own
+     * was dropped.
+     *
+     * @param node null: keep those of all nodes
+     */
+    public static Set<Long> in(Iterable<Change> catalog, @Nullable NodeId node) {
+        Map<List<String>, Set<Long>> byQueue = new HashMap<>();
+        for (Change change : catalog) {
+            if (change instanceof Change.QueueDeclared declared) {
+                byQueue.put(List.of(declared.vhost(), declared.name()), Set.of(declared.id()));
+            } else if (change instanceof Change.ReplicasChanged changed && node != null) {
+                Replica own = changed.replicas().replicaOn(node);
+                byQueue.put(List.of(changed.vhost(), changed.name()), own == null ? Set.of() : Set.of(own.storeId()));
+            } else if (change instanceof Change.Placement placed) {
+                byQueue.put(List.of(placed.vhost(), placed.name()), placed.sites());
+            }
+        }
+        Set<Long> all = new HashSet<>();
+        byQueue.values().forEach(all::addAll);
+        return all;
+    }
+}
