@@ -791,8 +791,8 @@
       <!-- Mutation tests, outside the gate: see docs/testing-replication.md. -->
       <id>pit</id>
       <properties>
-        <pit.classes>io.jumpmq.cluster.replication.*,io.jumpmq.cluster.failover.*,io.jumpmq.broker.elastic.*,io.jumpmq.broker.queue.Bucket*,io.jumpmq.broker.queue.Elastic*,io.jumpmq.broker.catalog.ReplicaDraft,io.jumpmq.broker.runtime.Claim*,io.jumpmq.broker.runtime.*Resumption*</pit.classes>
-        <pit.tests>io.jumpmq.cluster.replication.*Test,io.jumpmq.cluster.failover.*Test,io.jumpmq.broker.elastic.*Test,io.jumpmq.broker.queue.*Test,io.jumpmq.broker.catalog.*Test</pit.tests>
+        <pit.classes>io.jumpmq.cluster.replication.*,io.jumpmq.cluster.failover.*,io.jumpmq.broker.queue.elastic.*,io.jumpmq.broker.catalog.decision.ReplicaDraft,io.jumpmq.broker.runtime.Claim*,io.jumpmq.broker.runtime.*Resumption*</pit.classes>
+        <pit.tests>io.jumpmq.cluster.replication.*Test,io.jumpmq.cluster.failover.*Test,io.jumpmq.broker.queue.*Test,io.jumpmq.broker.catalog.*Test</pit.tests>
       </properties>
       <build>
         <plugins>

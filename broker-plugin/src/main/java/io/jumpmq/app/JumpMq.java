@@ -8,7 +8,7 @@ import io.jumpmq.app.startup.NodeName;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
-import io.jumpmq.broker.catalog.RefusedCommandException;
+import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cli.http.LocalLoginFiles;

@@ -1,12 +1,12 @@
 package io.jumpmq.broker;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.CatalogActor;
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.VolatileCatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogActor;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.VolatileCatalogLog;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -15,7 +15,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.broker.runtime.BrokerCounters;
 import io.jumpmq.broker.runtime.MessageStore;

@@ -3,11 +3,11 @@ package io.jumpmq.broker;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.QueueLeader;
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.QueueUnreachableException;
-import io.jumpmq.broker.queue.Remainder;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.QueueUnreachableException;
+import io.jumpmq.broker.queue.stored.Remainder;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 

@@ -5,7 +5,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.port.QueueReply;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.DeadLetter;
+import io.jumpmq.broker.queue.forward.DeadLetter;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

@@ -1,15 +1,15 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.DeleteRequest;
-import io.jumpmq.broker.queue.DeleteResult;
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.QueueUnreachableException;
+import io.jumpmq.broker.queue.port.DeleteRequest;
+import io.jumpmq.broker.queue.port.DeleteResult;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import org.jspecify.annotations.Nullable;

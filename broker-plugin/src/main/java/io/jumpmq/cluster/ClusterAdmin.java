@@ -1,7 +1,7 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.NoQuorumException;
+import io.jumpmq.broker.catalog.log.NoQuorumException;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Cluster.Respondent;
 import io.jumpmq.broker.cluster.MemberState;

@@ -1,13 +1,13 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.CatalogLog;
-import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.ElasticUpgrade;
-import io.jumpmq.broker.catalog.RefusedCommandException;
-import io.jumpmq.broker.catalog.UnlimitedDeliveries;
+import io.jumpmq.broker.catalog.decision.ElasticUpgrade;
+import io.jumpmq.broker.catalog.decision.UnlimitedDeliveries;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogRecorder;
+import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;

@@ -2,12 +2,12 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.CatalogLog;
-import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.Decisions;
+import io.jumpmq.broker.catalog.decision.Decisions;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogRecorder;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Fitness;

@@ -2,7 +2,7 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ClusterRecord;
-import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;

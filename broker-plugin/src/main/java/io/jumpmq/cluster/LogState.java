@@ -1,6 +1,6 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.broker.catalog.Elections;
+import io.jumpmq.broker.catalog.replica.Elections;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;

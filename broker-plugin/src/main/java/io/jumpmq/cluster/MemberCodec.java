@@ -2,7 +2,7 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.CommandCodec;
+import io.jumpmq.broker.catalog.codec.CommandCodec;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;

@@ -1,7 +1,7 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.broker.catalog.CatalogLog;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Load;
-import io.jumpmq.broker.catalog.Elections;
+import io.jumpmq.broker.catalog.replica.Elections;
 import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;

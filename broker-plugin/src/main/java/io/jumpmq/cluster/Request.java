@@ -1,8 +1,8 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.CommandCodec;
+import io.jumpmq.broker.catalog.codec.CommandCodec;
+import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Wire;

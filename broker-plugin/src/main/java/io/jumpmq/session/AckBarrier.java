@@ -2,11 +2,11 @@ package io.jumpmq.session;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.Publication;
-import io.jumpmq.broker.queue.PublishOutcome;
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.runtime.Publisher;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.jumpmq.session;
 
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.HomeCongestion;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.HomeCongestion;
+import io.jumpmq.broker.queue.port.QueuePort;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Consumer;

@@ -1,9 +1,9 @@
 package io.jumpmq.session;
 
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.Settlement;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package io.jumpmq.store;
 
-import io.jumpmq.broker.catalog.CatalogLog;
-import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogRecorder;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.metrics.DiskCounters;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.DestinationKind;
-import io.jumpmq.broker.catalog.RecoveryException;
-import io.jumpmq.broker.catalog.VolatileCatalogLog;
+import io.jumpmq.broker.catalog.log.RecoveryException;
+import io.jumpmq.broker.catalog.log.VolatileCatalogLog;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;

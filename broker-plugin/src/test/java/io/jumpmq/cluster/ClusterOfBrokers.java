@@ -1,7 +1,7 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ChangeCodec;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.cluster.link.SimulatedLinks;
 import io.jumpmq.simulation.SimulatedNetwork;

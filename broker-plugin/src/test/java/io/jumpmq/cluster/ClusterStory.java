@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
-import io.jumpmq.broker.catalog.NoQuorumException;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.RefusedCommandException;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.NoQuorumException;
+import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.loop.Loop;

@@ -1,8 +1,8 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.DrainProbe;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.Remainder;
+import io.jumpmq.broker.queue.stored.Remainder;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;

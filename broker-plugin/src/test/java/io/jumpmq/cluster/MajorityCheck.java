@@ -1,6 +1,6 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.cluster.failover.FailoverQueue;
 import io.jumpmq.simulation.EventCounts;
 import java.io.IOException;

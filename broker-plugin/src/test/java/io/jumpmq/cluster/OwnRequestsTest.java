@@ -2,9 +2,9 @@ package io.jumpmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.CatalogLog.Batch;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.log.CatalogLog.Batch;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import java.util.ArrayList;

@@ -3,10 +3,10 @@ package io.jumpmq.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.Replica;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.Replica;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.ring.hash.ElasticHash;
 import io.jumpmq.simulation.EventCounts;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.simulation.EventCounts;

@@ -2,10 +2,10 @@ package io.jumpmq.cluster;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.jumpmq.broker.catalog.Replica;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.Replica;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.EventCounts;
 import java.util.ArrayList;
 import java.util.Arrays;

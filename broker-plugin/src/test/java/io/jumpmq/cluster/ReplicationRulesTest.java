@@ -4,10 +4,10 @@ import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.QueueLeader;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.runtime.QueueRegistry;
 import io.jumpmq.store.SimulatedDisks;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.ConfirmLedger;
 import io.jumpmq.simulation.EventCounts;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static io.jumpmq.cluster.ReplicatedCluster.TICK_MILLIS;
 import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
 
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.RefusedCommandException;
+import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Story;

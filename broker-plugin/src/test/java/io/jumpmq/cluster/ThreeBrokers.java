@@ -5,7 +5,7 @@ import static io.jumpmq.simulation.SimulatedNode.VHOST;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;

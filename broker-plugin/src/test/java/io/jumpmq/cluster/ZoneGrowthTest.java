@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.NodeTags;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.replica.NodeTags;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.Collection;

@@ -12,7 +12,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.catalog.VolatileCatalogLog;
+import io.jumpmq.broker.catalog.log.VolatileCatalogLog;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.flow.MemoryBudget;

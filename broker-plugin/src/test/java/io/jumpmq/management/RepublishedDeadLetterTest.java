@@ -9,7 +9,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
-import io.jumpmq.broker.queue.DeadLetter;
+import io.jumpmq.broker.queue.forward.DeadLetter;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -9,7 +9,7 @@ import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.simulation.NaiveQueue.Consumer;
 import io.jumpmq.simulation.NaiveQueue.DeadLetter;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.LogListener.Loaded;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.LogListener.Unreadable;
+import io.jumpmq.broker.queue.stored.LogListener.Loaded;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Unreadable;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.repair.StoreInspection;

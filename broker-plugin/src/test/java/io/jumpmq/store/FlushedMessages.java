@@ -1,7 +1,7 @@
 package io.jumpmq.store;
 
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Priorities;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegmentsTest;

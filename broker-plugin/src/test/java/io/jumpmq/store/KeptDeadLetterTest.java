@@ -8,7 +8,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.TestIds;
-import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;

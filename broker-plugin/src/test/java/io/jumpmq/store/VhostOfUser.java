@@ -1,8 +1,8 @@
 package io.jumpmq.store;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.log.CatalogLog;
 import java.util.List;
 import java.util.Set;
 

@@ -3,7 +3,7 @@ package io.jumpmq.app.cluster;
 import io.jumpmq.app.startup.NodeName;
 import io.jumpmq.app.startup.TlsLoader;
 import io.jumpmq.broker.catalog.ClusterRecord;
-import io.jumpmq.broker.catalog.NodeTags;
+import io.jumpmq.broker.catalog.replica.NodeTags;
 import io.jumpmq.cluster.ClusterTimeouts;
 import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.config.Address;

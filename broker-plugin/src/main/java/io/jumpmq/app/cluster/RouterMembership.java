@@ -3,7 +3,7 @@ package io.jumpmq.app.cluster;
 import io.jumpmq.app.startup.ProductVersion;
 import io.jumpmq.app.startup.StartReport;
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.catalog.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Fitness;

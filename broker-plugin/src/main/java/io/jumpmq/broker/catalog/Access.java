@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The users and what they may do where. The catalog's loop changes them; any thread reads. */
-final class Access {
+public final class Access {
     private final Map<String, User> users = new ConcurrentHashMap<>();
 
     @Nullable User user(String name) {
@@ -32,7 +32,7 @@ final class Access {
         return users.values();
     }
 
-    List<Change> put(Command.PutUser put) {
+    public List<Change> put(Command.PutUser put) {
         if (put.name().isEmpty()) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "a user needs a name");
         }
@@ -43,33 +43,33 @@ final class Access {
         return same ? List.of() : List.of(new Change.UserPut(put.name(), put.password(), put.tags()));
     }
 
-    List<Change> delete(Command.DeleteUser delete) {
+    public List<Change> delete(Command.DeleteUser delete) {
         require(delete.name());
         return List.of(new Change.UserDeleted(delete.name()));
     }
 
-    List<Change> permit(Command.SetPermission set) {
+    public List<Change> permit(Command.SetPermission set) {
         User user = require(set.user());
         return set.permission().equals(user.permissions().get(set.vhost()))
                 ? List.of()
                 : List.of(new Change.PermissionSet(set.vhost(), set.user(), set.permission()));
     }
 
-    List<Change> forbid(Command.ClearPermission clear) {
+    public List<Change> forbid(Command.ClearPermission clear) {
         User user = require(clear.user());
         return user.permissions().containsKey(clear.vhost())
                 ? List.of(new Change.PermissionCleared(clear.vhost(), clear.user()))
                 : List.of();
     }
 
-    List<Change> permitTopic(Command.SetTopicPermission set) {
+    public List<Change> permitTopic(Command.SetTopicPermission set) {
         User user = require(set.user());
         return set.permission().equals(user.topicPermission(set.vhost(), set.exchange()))
                 ? List.of()
                 : List.of(new Change.TopicPermissionSet(set.vhost(), set.user(), set.exchange(), set.permission()));
     }
 
-    List<Change> clearTopics(Command.ClearTopicPermissions clear) {
+    public List<Change> clearTopics(Command.ClearTopicPermissions clear) {
         return topicsCleared(require(clear.user()), clear.vhost(), clear.exchange());
     }
 
@@ -84,14 +84,14 @@ final class Access {
         return changes;
     }
 
-    List<Change> limit(Command.SetUserLimits set) {
+    public List<Change> limit(Command.SetUserLimits set) {
         return set.limits().equals(require(set.user()).limits())
                 ? List.of()
                 : List.of(new Change.UserLimitsSet(set.user(), set.limits()));
     }
 
     /** A virtual host goes, and with it what anybody may do there. */
-    List<Change> forgetVhost(String vhost) {
+    public List<Change> forgetVhost(String vhost) {
         List<Change> changes = new ArrayList<>();
         for (User user : inOrder()) {
             changes.addAll(topicsCleared(user, vhost, null));

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
@@ -85,7 +86,7 @@ public final class Catalog {
         return routingVersion.get();
     }
 
-    VirtualHost requireVhost(String name) {
+    public VirtualHost requireVhost(String name) {
         VirtualHost vhost = vhosts.get(name);
         if (vhost == null) {
             throw new AmqpException(ReplyCode.NOT_FOUND, "no vhost '" + name + "'");
@@ -93,16 +94,16 @@ public final class Catalog {
         return vhost;
     }
 
-    ExchangeTypes types() {
+    public ExchangeTypes types() {
         return types;
     }
 
-    Access access() {
+    public Access access() {
         return access;
     }
 
     /** All virtual hosts, in the order of their names: the same on every node. */
-    List<VirtualHost> inOrder() {
+    public List<VirtualHost> inOrder() {
         return vhosts.values().stream()
                 .sorted(Comparator.comparing(VirtualHost::name))
                 .toList();
@@ -114,13 +115,13 @@ public final class Catalog {
     }
 
     /** A queue's site with its node's current incarnation, instead of the one in which the queue came there. */
-    QueueSite currentSite(QueueRecord queue) {
+    public QueueSite currentSite(QueueRecord queue) {
         QueueSite site = queue.site();
         return new QueueSite(nodes.getOrDefault(site.node().node(), site.node()), site.id());
     }
 
     /** How many queues are at home on a node. */
-    int queuesAt(NodeId node) {
+    public int queuesAt(NodeId node) {
         return replicas.homesOn(node);
     }
 
@@ -142,7 +143,7 @@ public final class Catalog {
     }
 
     /** The queues that only this connection may use, in the order of their ids. */
-    List<QueueRecord> exclusiveTo(ConnectionId connection) {
+    public List<QueueRecord> exclusiveTo(ConnectionId connection) {
         List<QueueRecord> queues = new ArrayList<>(exclusiveQueues.getOrDefault(connection, Set.of()));
         queues.sort(Comparator.comparingLong(QueueRecord::id));
         return queues;

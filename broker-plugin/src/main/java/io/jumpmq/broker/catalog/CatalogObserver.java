@@ -1,6 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.QueuePort;
 import org.jspecify.annotations.Nullable;
 
 /** Told of changes, on the catalog's loop. */

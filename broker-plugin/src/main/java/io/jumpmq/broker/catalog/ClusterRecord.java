@@ -1,5 +1,8 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.replica.Elections;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.NodeTags;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
@@ -35,13 +38,13 @@ public final class ClusterRecord {
     /** From this version on, connections are evicted, a stop deletes transient queues, and transient exchanges outlive their node. */
     public static final int NODE_LIFECYCLE = 3;
 
-    /** From this version on, quorum queues have a {@link ReplicaSet}, and queues move by replication. */
+    /** From this version on, quorum queues have a {@code ReplicaSet}, and queues move by replication. */
     public static final int REPLICATION = 4;
 
     /** From this version on, {@linkplain QueueRecord#isTemporary temporary queues} are evicted. */
     public static final int QUEUE_EVICTION = 5;
 
-    /** From this version on, members have {@link NodeTags}, and replicas spread over {@link Zones}. */
+    /** From this version on, members have {@link NodeTags}, and replicas spread over {@code Zones}. */
     public static final int ZONES = 5;
 
     /** From this version on, a candidate may ask for an election: {@link ReplicaRequest.Kind#ELECT}. */
@@ -156,7 +159,7 @@ public final class ClusterRecord {
     // What is decided.
 
     /** Admits a node, and raises the version as far as all members know it, but not above {@code ceiling}. */
-    List<Change> admit(Command.AdmitMember command, int ceiling) {
+    public List<Change> admit(Command.AdmitMember command, int ceiling) {
         requireFounded();
         Member member = command.member();
         if (command.catalogVersion() < version) {
@@ -200,13 +203,13 @@ public final class ClusterRecord {
         return true;
     }
 
-    List<Change> forget(NodeId node, int ceiling) {
+    public List<Change> forget(NodeId node, int ceiling) {
         return raising(
                 new Change.MemberRemoved(node),
                 Math.min(ceiling, versionsWithout(node).min().orElse(version)));
     }
 
-    List<Change> tag(NodeId node, NodeTags reported) {
+    public List<Change> tag(NodeId node, NodeTags reported) {
         requireFounded();
         requireMember(node);
         return reported.equals(tagsOf(node)) ? List.of() : List.of(new Change.NodeTagged(node, reported));
@@ -239,7 +242,7 @@ public final class ClusterRecord {
         }
     }
 
-    void requireReplication() {
+    public void requireReplication() {
         if (!replicates()) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
@@ -249,14 +252,14 @@ public final class ClusterRecord {
         }
     }
 
-    void requireFounded() {
+    public void requireFounded() {
         if (founded == null) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "this node is not a member of a cluster");
         }
     }
 
     /** Lets the members of a cluster pass, and everybody where there is none. */
-    void requireMember(NodeId node) {
+    public void requireMember(NodeId node) {
         if (hasLost(node)) {
             throw new AmqpException(ReplyCode.NOT_FOUND, "node " + node + " is not a member of the cluster");
         }

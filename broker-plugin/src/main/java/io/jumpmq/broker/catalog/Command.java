@@ -1,10 +1,14 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.NodeTags;
+import io.jumpmq.broker.catalog.replica.QueueMove;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.Permission;
@@ -16,7 +20,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What can be asked of the catalog; {@link Catalog#decide} says what comes of it. */
+/** A request to the catalog. {@code Decisions} turns it into changes. */
 public sealed interface Command {
     /** A command about what is in a virtual host, which must be there. */
     sealed interface InVirtualHost extends Command {
@@ -116,7 +120,7 @@ public sealed interface Command {
         }
 
         /** The same with another default for the number of replicas. */
-        DeclareQueue withGroupSize(int size) {
+        public DeclareQueue withGroupSize(int size) {
             return new DeclareQueue(vhost, name, durable, exclusive, autoDelete, arguments, connection, isSpread, size);
         }
     }
@@ -420,7 +424,7 @@ public sealed interface Command {
     /**
      * A node has done its part in a move.
      *
-     * @param home the id of the new home's {@link QueueSite}: another move is not meant
+     * @param home the id of the new home's {@code QueueSite}: another move is not meant
      */
     record StepMove(String vhost, String name, long home, QueueMove.Step step, Incarnation by)
             implements InVirtualHost {

@@ -1,11 +1,11 @@
 package io.jumpmq.broker.catalog;
 
-import static io.jumpmq.broker.queue.MemberOptions.ANONYMOUS_PREFIX;
-import static io.jumpmq.broker.queue.MemberOptions.MAX_ID_BYTES;
-import static io.jumpmq.broker.queue.MemberOptions.MAX_WEIGHT;
+import static io.jumpmq.broker.queue.settings.MemberOptions.ANONYMOUS_PREFIX;
+import static io.jumpmq.broker.queue.settings.MemberOptions.MAX_ID_BYTES;
+import static io.jumpmq.broker.queue.settings.MemberOptions.MAX_WEIGHT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.broker.queue.MemberOptions;
+import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.LongString;
 import io.jumpmq.value.ReplyCode;

@@ -16,7 +16,7 @@ public final class DeletionProtection {
                 + " 'jumpmq ctl disable_vhost_deletion_protection'";
     }
 
-    static void requireDeletable(VirtualHost vhost) {
+    public static void requireDeletable(VirtualHost vhost) {
         if (vhost.isProtected()) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, refusal(vhost));
         }
@@ -26,7 +26,7 @@ public final class DeletionProtection {
         return cluster.allKnow(VERSION);
     }
 
-    static void requireSupported(ClusterRecord cluster) {
+    public static void requireSupported(ClusterRecord cluster) {
         if (!isSupported(cluster)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
@@ -34,7 +34,7 @@ public final class DeletionProtection {
         }
     }
 
-    static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
+    public static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < VERSION && catalog.vhosts().stream().anyMatch(VirtualHost::isProtected)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,

@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record EffectivePolicy(
         @Nullable Policy policy, @Nullable Policy operatorPolicy, Map<String, Object> definition) {
-    static final EffectivePolicy NONE = new EffectivePolicy(null, null, Map.of());
+    public static final EffectivePolicy NONE = new EffectivePolicy(null, null, Map.of());
 
     /** Of the policies that fit, the one of the highest priority; of several such, the one whose name comes first. */
     private static final Comparator<Policy> ORDER =
             Comparator.comparingInt(Policy::priority).reversed().thenComparing(Policy::name);
 
-    static EffectivePolicy of(Iterable<Policy> policies, Change.QueueDeclared queue) {
+    public static EffectivePolicy of(Iterable<Policy> policies, Change.QueueDeclared queue) {
         if (HoldingNames.exchangeOf(queue.name(), queue.arguments()) != null) {
             return NONE;
         }
@@ -26,7 +26,7 @@ public record EffectivePolicy(
     }
 
     /** For the default exchange none: it is nobody's, and that its name fits many patterns means nothing. */
-    static EffectivePolicy of(Iterable<Policy> policies, Change.ExchangeDeclared exchange) {
+    public static EffectivePolicy of(Iterable<Policy> policies, Change.ExchangeDeclared exchange) {
         return exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
                 ? NONE
                 : of(policies, Policy.Target.EXCHANGES, exchange.name());
@@ -79,7 +79,7 @@ public record EffectivePolicy(
         return (Long) read(key);
     }
 
-    @Nullable String text(String key) {
+    public @Nullable String text(String key) {
         return (String) read(key);
     }
 

@@ -2,7 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
 
-import io.jumpmq.broker.queue.ElasticSettings;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  * The arguments and policy keys of an elastic queue. Earlier releases stored and ignored them, as RabbitMQ does, so they are neither
  * read nor compared for a queue that is not elastic.
  */
-final class ElasticArguments {
+public final class ElasticArguments {
     static final String BUCKET_PREFETCH = "bucket-prefetch";
     static final String MEMBER_GRACE = "member-grace";
     static final String MEMBER_TTL = "member-ttl";
-    static final List<String> POLICY_KEYS = List.of(BUCKET_PREFETCH, MEMBER_GRACE, MEMBER_TTL);
+    public static final List<String> POLICY_KEYS = List.of(BUCKET_PREFETCH, MEMBER_GRACE, MEMBER_TTL);
 
     private static final String ELASTIC = "x-elastic";
     private static final String BUCKETS = "x-elastic-buckets";
@@ -54,7 +54,7 @@ final class ElasticArguments {
      * Converts the booleans and numbers that a declaration gives as text. This happens before the command enters the
      * log, so nodes of all releases decide it alike. A plain queue that was stored with such text still matches it.
      */
-    static Command.DeclareQueue typed(Command.DeclareQueue declare, Catalog catalog) {
+    public static Command.DeclareQueue typed(Command.DeclareQueue declare, Catalog catalog) {
         FieldTable arguments = declare.arguments();
         VirtualHost vhost = catalog.vhost(declare.vhost());
         QueueRecord existing = vhost == null ? null : vhost.queue(declare.name());
@@ -73,19 +73,19 @@ final class ElasticArguments {
     }
 
     /** A value of the wrong type counts too, so that it is refused instead of giving a plain queue. */
-    static boolean asksForIt(FieldTable arguments) {
+    public static boolean asksForIt(FieldTable arguments) {
         return arguments.has(ELASTIC) && !Boolean.FALSE.equals(arguments.get(ELASTIC));
     }
 
     /** Whether a declaration asks a plain queue to be elastic. One that repeats what an earlier release stored does not. */
-    static boolean wouldConvert(FieldTable arguments, QueueRecord existing) {
+    public static boolean wouldConvert(FieldTable arguments, QueueRecord existing) {
         return !existing.isElastic()
                 && asksForIt(arguments)
                 && !Inequivalence.same(arguments, existing.arguments(), ELASTIC);
     }
 
     /** A declaration that omits all these arguments matches an elastic queue, so that applications need not know of them. */
-    static void requireEquivalent(FieldTable arguments, QueueRecord existing) {
+    public static void requireEquivalent(FieldTable arguments, QueueRecord existing) {
         if (existing.isElastic() && NAMES.stream().anyMatch(arguments::has)) {
             Inequivalence.require(arguments, existing.arguments(), NAMES, existing);
         } else if (wouldConvert(arguments, existing)) {

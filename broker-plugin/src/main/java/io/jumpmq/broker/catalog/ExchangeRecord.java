@@ -31,7 +31,7 @@ public final class ExchangeRecord implements Destination {
     private volatile @Nullable QueueRecord holdingQueue;
 
     /** All bindings from here. For the catalog's loop. */
-    final Set<BindingRecord> bindings = new LinkedHashSet<>();
+    public final Set<BindingRecord> bindings = new LinkedHashSet<>();
 
     /** In an exchange with one binding per destination: which. For the catalog's loop. */
     final Map<Destination, BindingRecord> current = new LinkedHashMap<>();
@@ -160,7 +160,7 @@ public final class ExchangeRecord implements Destination {
      *
      * @throws AmqpException PRECONDITION_FAILED when nobody can judge it, for the type is missing
      */
-    void requireType() {
+    public void requireType() {
         if (waitsForType()) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,

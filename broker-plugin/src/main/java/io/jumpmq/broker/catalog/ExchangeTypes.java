@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** The exchange types that there are, by name. */
-final class ExchangeTypes {
+public final class ExchangeTypes {
     private final Map<String, ExchangeType> types = new TreeMap<>();
 
     ExchangeTypes(Iterable<ExchangeType> types) {
@@ -39,7 +39,7 @@ final class ExchangeTypes {
     }
 
     /** Whether exchanges of this type have holding queues. */
-    boolean delays(String type) {
+    public boolean delays(String type) {
         return types.get(type) instanceof DelayedExchange;
     }
 
@@ -48,7 +48,7 @@ final class ExchangeTypes {
      *
      * @throws AmqpException PRECONDITION_FAILED until the last member is upgraded
      */
-    static void requireKnown(ExchangeType type, ClusterRecord cluster) {
+    public static void requireKnown(ExchangeType type, ClusterRecord cluster) {
         boolean isRecent = type instanceof ModulusHashExchange
                 || type instanceof RandomExchange
                 || type instanceof DelayedExchange;
@@ -65,7 +65,7 @@ final class ExchangeTypes {
      *
      * @throws AmqpException COMMAND_INVALID when there is none
      */
-    ExchangeType require(String name) {
+    public ExchangeType require(String name) {
         ExchangeType type = types.get(name);
         if (type == null) {
             String what = name.isEmpty() ? "invalid" : "unknown";
@@ -75,7 +75,7 @@ final class ExchangeTypes {
     }
 
     /** What an exchange's router is made from. */
-    static NewExchange wanted(Change.ExchangeDeclared declared) {
+    public static NewExchange wanted(Change.ExchangeDeclared declared) {
         return new Declaration(declared.vhost(), declared.name(), declared.arguments());
     }
 }

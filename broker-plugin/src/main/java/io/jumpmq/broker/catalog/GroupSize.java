@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  * The arguments and the policy key that give a quorum queue's number of replicas. Earlier versions stored any value for them, so only new
  * declarations and policies are checked, and a stored value that makes no sense counts as absent.
  */
-final class GroupSize {
+public final class GroupSize {
     static final String POLICY_KEY = "target-group-size";
     static final String INITIAL = "x-quorum-initial-group-size";
     static final String TARGET = "x-quorum-target-group-size";
 
     private GroupSize() {}
 
-    static int initial(FieldTable arguments, int byDefault) {
+    public static int initial(FieldTable arguments, int byDefault) {
         return size(arguments.get(INITIAL)).findAny().orElse(byDefault);
     }
 
@@ -36,7 +36,7 @@ final class GroupSize {
                 : IntStream.empty();
     }
 
-    static void requireValid(Change.QueueDeclared queue, ClusterRecord cluster) {
+    public static void requireValid(Change.QueueDeclared queue, ClusterRecord cluster) {
         for (String name : List.of(INITIAL, TARGET)) {
             Object value = queue.arguments().get(name);
             if (isChecked(cluster)
@@ -53,7 +53,7 @@ final class GroupSize {
         }
     }
 
-    static void requireValid(Policy policy, ClusterRecord cluster) {
+    public static void requireValid(Policy policy, ClusterRecord cluster) {
         Object value = policy.definition().get(POLICY_KEY);
         if (isChecked(cluster) && value != null && size(value).findAny().isEmpty()) {
             throw Policy.invalid(value + " is not a valid target group size");

@@ -8,21 +8,21 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Maps a delayed exchange to the name of its holding queue, and back. */
-final class HoldingNames {
+public final class HoldingNames {
     private static final String PREFIX = "amq.delayed.";
-    static final String EXCHANGE = "x-delayed-exchange";
+    public static final String EXCHANGE = "x-delayed-exchange";
 
     private HoldingNames() {}
 
     /** The name of an exchange's holding queue. */
-    static String nameFor(String exchange) {
+    public static String nameFor(String exchange) {
         return ShortString.fits(PREFIX + exchange)
                 ? PREFIX + exchange
                 : PREFIX + UUID.nameUUIDFromBytes(exchange.getBytes(UTF_8));
     }
 
     /** The exchange whose messages a queue holds; null for an ordinary queue. */
-    static @Nullable String exchangeOf(String queue, FieldTable arguments) {
+    public static @Nullable String exchangeOf(String queue, FieldTable arguments) {
         String exchange = queue.startsWith(PREFIX) ? arguments.text(EXCHANGE) : null;
         return exchange != null && nameFor(exchange).equals(queue) ? exchange : null;
     }

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
-import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.value.FieldTable;
 import java.util.ArrayList;
 import java.util.HashSet;

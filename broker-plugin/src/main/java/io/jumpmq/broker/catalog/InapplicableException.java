@@ -14,7 +14,7 @@ public final class InapplicableException extends RuntimeException {
     }
 
     /** The change's index among those that were applied together. */
-    int index() {
+    public int index() {
         return index;
     }
 

@@ -12,23 +12,23 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Declaring again what exists must name the same properties; what differs is told in RabbitMQ's words. */
-final class Inequivalence {
+public final class Inequivalence {
     private Inequivalence() {}
 
-    static void require(boolean received, boolean current, String property, Object resource) {
+    public static void require(boolean received, boolean current, String property, Object resource) {
         if (received != current) {
             throw differs(property, resource, "received '" + received + "' but current is '" + current + "'");
         }
     }
 
-    static void require(String received, String current, String property, Object resource) {
+    public static void require(String received, String current, String property, Object resource) {
         if (!received.equals(current)) {
             throw differs(property, resource, "received '" + received + "' but current is '" + current + "'");
         }
     }
 
     /** Compares the arguments that count, in their alphabetical order. */
-    static void require(FieldTable received, FieldTable current, List<String> names, Object resource) {
+    public static void require(FieldTable received, FieldTable current, List<String> names, Object resource) {
         for (String name : new TreeSet<>(names)) {
             if (same(received, current, name)) {
                 continue;
@@ -68,7 +68,7 @@ final class Inequivalence {
     }
 
     /** RabbitMQ's names of the types of table fields. */
-    static String typeOf(@Nullable Object value) {
+    public static String typeOf(@Nullable Object value) {
         if (value == null) {
             return "void";
         } else if (value instanceof LongString) {

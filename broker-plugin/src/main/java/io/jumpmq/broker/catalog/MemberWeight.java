@@ -1,6 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-import static io.jumpmq.broker.queue.MemberOptions.MAX_WEIGHT;
+import static io.jumpmq.broker.queue.settings.MemberOptions.MAX_WEIGHT;
 
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -54,7 +54,7 @@ public record MemberWeight(String member, int weight) {
         }
     }
 
-    static Change change(QueueRecord queue, Map<String, Integer> weights) {
+    public static Change change(QueueRecord queue, Map<String, Integer> weights) {
         return new Change.MemberWeightsSet(
                 queue.vhost(),
                 queue.name(),

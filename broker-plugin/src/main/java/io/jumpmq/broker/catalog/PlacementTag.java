@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.replica.NodeTags;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
@@ -10,19 +11,19 @@ import java.util.Objects;
  * The argument and the policy key that name the node tag over whose values a quorum queue's replicas spread. Nodes
  * before {@link ClusterRecord#ZONES} accept any value of the argument, and cannot read a policy with the key.
  */
-final class PlacementTag {
+public final class PlacementTag {
     static final String POLICY_KEY = "member-placement-tag";
     static final String ARGUMENT = "x-" + POLICY_KEY;
 
     private PlacementTag() {}
 
     /** The policy overrides the argument, as in RabbitMQ, and both override the leader's setting. Empty: none. */
-    static String of(FieldTable arguments, EffectivePolicy policy, NodeTags leader) {
+    public static String of(FieldTable arguments, EffectivePolicy policy, NodeTags leader) {
         return Objects.requireNonNullElse(
                 policy.text(POLICY_KEY), Objects.requireNonNullElse(arguments.text(ARGUMENT), leader.placementTag()));
     }
 
-    static void requireValid(Change.QueueDeclared queue, ClusterRecord cluster) {
+    public static void requireValid(Change.QueueDeclared queue, ClusterRecord cluster) {
         if (cluster.founded() == null || cluster.version() >= ClusterRecord.ZONES) {
             new ArgumentReader(queue, List.of(ARGUMENT)).text(ARGUMENT);
         }
@@ -37,7 +38,7 @@ final class PlacementTag {
     }
 
     /** A node that was alone so far may have such a policy although its cluster's catalog version is still low. */
-    static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
+    public static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < ClusterRecord.ZONES
                 && catalog.vhosts().stream()
                         .flatMap(vhost -> vhost.policies().stream())

@@ -70,7 +70,7 @@ public record Policy(
     }
 
     /** The one bound that may be negative, which means no limit. */
-    static final String DELIVERY_LIMIT = "delivery-limit";
+    public static final String DELIVERY_LIMIT = "delivery-limit";
 
     private static final Map<String, Long> MIN_VALUES = Map.of(
             "message-ttl",

@@ -2,8 +2,8 @@ package io.jumpmq.broker.catalog;
 
 import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
 
-import io.jumpmq.broker.queue.QueueSettings;
-import io.jumpmq.broker.queue.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
@@ -16,15 +16,15 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** A queue's {@code x-} arguments: what they mean, and what RabbitMQ 3.10 says when they mean nothing. */
-final class QueueArguments {
-    static final String TYPE = "x-queue-type";
-    static final String DELIVERY_LIMIT = "x-delivery-limit";
+public final class QueueArguments {
+    public static final String TYPE = "x-queue-type";
+    public static final String DELIVERY_LIMIT = "x-delivery-limit";
 
     /**
      * All that are read here. A queue that is declared again has to have the same; each is listed with what it does among the
      * tests.
      */
-    static final List<String> NAMES = List.of(
+    public static final List<String> NAMES = List.of(
             TYPE,
             "x-expires",
             "x-message-ttl",
@@ -75,13 +75,13 @@ final class QueueArguments {
      *
      * @throws AmqpException when it asks for what makes no sense
      */
-    static QueueSettings settings(
+    public static QueueSettings settings(
             Change.QueueDeclared declared, EffectivePolicy policy, Map<String, Integer> memberWeights) {
         return new QueueArguments(declared, policy).read(declared, memberWeights);
     }
 
     /** Whether a queue that was declared with these is a quorum queue. */
-    static boolean isQuorum(FieldTable arguments) {
+    public static boolean isQuorum(FieldTable arguments) {
         return "quorum".equals(arguments.text(TYPE));
     }
 

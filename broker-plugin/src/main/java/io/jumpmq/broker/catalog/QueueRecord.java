@@ -1,9 +1,12 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.replica.QueueMove;
+import io.jumpmq.broker.catalog.replica.QueueSite;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -239,7 +242,7 @@ public final class QueueRecord implements Destination {
         return this;
     }
 
-    AmqpException locked() {
+    public AmqpException locked() {
         return new AmqpException(
                 ReplyCode.RESOURCE_LOCKED,
                 "cannot obtain exclusive access to locked " + this

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /** What goes when something goes: bindings with their ends, auto-delete exchanges with their last binding, holding queues with their exchanges. */
-final class Removal {
+public final class Removal {
     private final List<Change> changes = new ArrayList<>();
     private final Set<SourcedBinding> removed = new HashSet<>();
     private final Map<ExchangeRecord, Integer> removedFrom = new HashMap<>();
@@ -25,7 +25,7 @@ final class Removal {
 
     private final Predicate<ExchangeRecord> goesWhenUnused;
 
-    Removal() {
+    public Removal() {
         this(ExchangeRecord::autoDelete);
     }
 
@@ -34,7 +34,7 @@ final class Removal {
     }
 
     /** For what a node's absence deletes: no client has unbound anything, so a durable auto-delete exchange stays. */
-    static Removal keepingDurableExchanges() {
+    public static Removal keepingDurableExchanges() {
         return new Removal(exchange -> exchange.autoDelete() && !exchange.durable());
     }
 
@@ -42,7 +42,7 @@ final class Removal {
      * For what a node's failure deletes. The exchanges of temporary queues stay too: a client may have declared one
      * again, and be waiting for this deletion to declare and bind its queue.
      */
-    static Removal keepingAwaitedExchanges() {
+    public static Removal keepingAwaitedExchanges() {
         return new Removal(keepingDurableExchanges()
                 .goesWhenUnused
                 .and(exchange -> exchange.bindings.stream()
@@ -50,7 +50,7 @@ final class Removal {
                                 binding -> binding.destination() instanceof QueueRecord queue && queue.isTemporary())));
     }
 
-    Removal queue(QueueRecord queue) {
+    public Removal queue(QueueRecord queue) {
         delete(queue);
         return deleteUnused();
     }
@@ -62,12 +62,12 @@ final class Removal {
         }
     }
 
-    Removal exchange(ExchangeRecord exchange) {
+    public Removal exchange(ExchangeRecord exchange) {
         unused.add(exchange);
         return deleteUnused();
     }
 
-    Removal binding(ExchangeRecord source, BindingRecord binding) {
+    public Removal binding(ExchangeRecord source, BindingRecord binding) {
         remove(source, binding);
         return deleteUnused();
     }
@@ -114,7 +114,7 @@ final class Removal {
     }
 
     /** In the order in which they have to be applied. */
-    List<Change> changes() {
+    public List<Change> changes() {
         return changes;
     }
 }

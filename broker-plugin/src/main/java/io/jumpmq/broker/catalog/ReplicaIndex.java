@@ -1,5 +1,7 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
 import java.util.Collection;
 import java.util.Collections;
@@ -121,7 +123,7 @@ public final class ReplicaIndex {
     }
 
     /** Whether a move that began before {@link ClusterRecord#REPLICATION} is still running. */
-    boolean hasOldMoves() {
+    public boolean hasOldMoves() {
         return oldMoves > 0;
     }
 

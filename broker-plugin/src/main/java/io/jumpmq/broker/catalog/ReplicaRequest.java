@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
 
 /**

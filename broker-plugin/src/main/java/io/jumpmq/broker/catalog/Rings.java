@@ -173,7 +173,7 @@ public final class Rings {
         }
     }
 
-    static List<Change> setWeights(VirtualHost vhost, Command.SetWeights set) {
+    public static List<Change> setWeights(VirtualHost vhost, Command.SetWeights set) {
         RingState<RingMember> now = require(vhost, set.exchange()).state();
         Map<Destination, Integer> wanted = wanted(vhost, set.weights());
         requireRoom(now, wanted);
@@ -227,7 +227,7 @@ public final class Rings {
         }
     }
 
-    static List<Change> restore(VirtualHost vhost, Command.RestoreRing restore) {
+    public static List<Change> restore(VirtualHost vhost, Command.RestoreRing restore) {
         RingState<RingMember> after = restored(vhost, restore.exchange(), restore.array());
         ExchangeRecord exchange = vhost.requireExchange(restore.exchange());
         RingState<RingMember> before = require(vhost, restore.exchange()).state();

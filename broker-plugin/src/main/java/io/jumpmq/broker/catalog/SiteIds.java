@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.node.NodeId;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -37,14 +37,14 @@ public final class VirtualHost {
     private final Map<String, Policy> policies = new ConcurrentSkipListMap<>();
     private final Map<String, Policy> operatorPolicies = new ConcurrentSkipListMap<>();
     final Map<String, ExchangeRecord> exchanges = new ConcurrentHashMap<>();
-    final Map<String, QueueRecord> queues = new ConcurrentHashMap<>();
+    public final Map<String, QueueRecord> queues = new ConcurrentHashMap<>();
 
     VirtualHost(String name) {
         this.name = name;
         this.created = new Change.VhostCreated(name, "", Set.of());
     }
 
-    Change.VhostCreated created() {
+    public Change.VhostCreated created() {
         return created;
     }
 
@@ -180,14 +180,14 @@ public final class VirtualHost {
     }
 
     /** Its queues in the order in which they were declared: the same on every node. */
-    List<QueueRecord> queuesInOrder() {
+    public List<QueueRecord> queuesInOrder() {
         return queues.values().stream()
                 .sorted(Comparator.comparingLong(QueueRecord::id))
                 .toList();
     }
 
     /** Its exchanges in the order of their names: the same on every node. */
-    List<ExchangeRecord> exchangesInOrder() {
+    public List<ExchangeRecord> exchangesInOrder() {
         return exchanges.values().stream()
                 .sorted(Comparator.comparing(ExchangeRecord::name))
                 .toList();
@@ -403,7 +403,7 @@ public final class VirtualHost {
      *
      * @throws AmqpException NOT_FOUND when it is not there, ACCESS_REFUSED when it is the default exchange
      */
-    Destination requireDestination(DestinationKind kind, String name) {
+    public Destination requireDestination(DestinationKind kind, String name) {
         if (kind == DestinationKind.QUEUE) {
             return requireQueue(name).requireOrdinary();
         }
@@ -412,7 +412,7 @@ public final class VirtualHost {
     }
 
     /** Its bindings are the queues that there are: nobody makes or takes one, whichever way the command comes. */
-    static void requireNotDefault(String exchange) {
+    public static void requireNotDefault(String exchange) {
         if (exchange.equals(VirtualHost.DEFAULT_EXCHANGE)) {
             throw new AmqpException(ReplyCode.ACCESS_REFUSED, "operation not permitted on the default exchange");
         }

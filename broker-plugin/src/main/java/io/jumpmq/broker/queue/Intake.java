@@ -1,7 +1,20 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.Deliveries;
+import io.jumpmq.broker.queue.delivery.Feed;
+import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.log.PublishTicket;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.Stamp;
 import org.jspecify.annotations.Nullable;
 
 /** Gives published messages their positions, and passes each to a consumer or into the backlog, or refuses it. */

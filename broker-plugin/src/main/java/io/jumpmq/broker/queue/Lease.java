@@ -1,5 +1,10 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.queue.backlog.QueueLimits;
+import io.jumpmq.broker.queue.delivery.Consumers;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+
 /** A queue's {@code x-expires}: the time for which it may stay unused. */
 final class Lease {
     private final Consumers consumers;

@@ -2,6 +2,44 @@ package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.DelayOutput;
+import io.jumpmq.broker.queue.backlog.PagedSequence;
+import io.jumpmq.broker.queue.backlog.PriorityBacklog;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.backlog.UnusedReason;
+import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delay.DelayBacklog;
+import io.jumpmq.broker.queue.delay.DelayFeed;
+import io.jumpmq.broker.queue.delivery.Claimable;
+import io.jumpmq.broker.queue.delivery.Consumers;
+import io.jumpmq.broker.queue.delivery.Deliveries;
+import io.jumpmq.broker.queue.delivery.Feed;
+import io.jumpmq.broker.queue.delivery.HeadFeed;
+import io.jumpmq.broker.queue.delivery.RoundRobinDispatcher;
+import io.jumpmq.broker.queue.delivery.SingleActiveDispatcher;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.BucketBacklog;
+import io.jumpmq.broker.queue.elastic.ElasticFeed;
+import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.forward.ForwardPaging;
+import io.jumpmq.broker.queue.forward.Forwarding;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.PublishTicket;
+import io.jumpmq.broker.queue.port.ConsumeOutcome;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueStat;
+import io.jumpmq.broker.queue.stats.Sum;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Stamp;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The rules are those of RabbitMQ 3.10's classic queues, and its priorities in a quorum queue those of RabbitMQ 4.2. On purpose
  * otherwise: an expired message is never delivered; a single active consumer's successor starts without a further event; and a quorum
- * queue, too, puts a requeued message back in its place. Elastic and holding queues differ in their {@link Backlog}, {@link Feed} and {@link Dispatcher}.
+ * queue, too, puts a requeued message back in its place. Elastic and holding queues differ in their {@link Backlog}, {@link Feed} and {@code Dispatcher}.
  *
  * <p>Times are milliseconds since the epoch.
  */
@@ -213,7 +251,7 @@ public final class MessageQueue {
         }
     }
 
-    /** A channel closes: see {@link QueuePort#close}. Consumers that are not this queue's are ignored. */
+    /** A channel closes: see {@code QueuePort.close}. Consumers that are not this queue's are ignored. */
     public void remove(List<QueueConsumer> leaving, List<Delivery> unacknowledged, long nowMillis) {
         boolean any = consumers.remove(leaving, true, nowMillis);
         settle(Settlement.REQUEUE, unacknowledged, nowMillis);
@@ -244,7 +282,7 @@ public final class MessageQueue {
         deliveries.deliverReady(nowMillis);
     }
 
-    /** See {@link QueuePort#credit}. */
+    /** See {@code QueuePort.credit}. */
     public void credit(QueueConsumer consumer, int count, boolean drain, long nowMillis) {
         consumer.wantsCredit = false;
         consumer.credit += count;
@@ -263,7 +301,7 @@ public final class MessageQueue {
         }
     }
 
-    /** See {@link QueuePort#setPrefetch}. */
+    /** See {@code QueuePort.setPrefetch}. */
     public void setPrefetch(QueueConsumer consumer, int prefetch, long nowMillis) {
         consumer.prefetch = prefetch;
         consumers.resume(consumer);
@@ -417,7 +455,7 @@ public final class MessageQueue {
         deliveries.deliverReady(nowMillis);
     }
 
-    /** See {@link QueueLeader#logEverything}. */
+    /** See {@code QueueLeader.logEverything}. */
     public void logEverything(boolean on) {
         storage.setLogsEverything(on);
         if (on) {

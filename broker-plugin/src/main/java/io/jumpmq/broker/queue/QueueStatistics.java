@@ -1,6 +1,23 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delay.DelayBacklog;
+import io.jumpmq.broker.queue.delay.DueHeap;
+import io.jumpmq.broker.queue.delivery.Consumers;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.BucketBacklog;
+import io.jumpmq.broker.queue.elastic.ElasticStatistics;
+import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.forward.Forwarding;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stats.ElasticFigures;
+import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueStat;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

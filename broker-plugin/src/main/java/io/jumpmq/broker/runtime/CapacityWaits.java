@@ -3,9 +3,9 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.MessageQueue;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.port.QueuePort;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,11 +1,11 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.queue.Claimable;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.QueueConsumer;
-import io.jumpmq.broker.queue.Resumed;
-import io.jumpmq.broker.queue.Resumption;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.Claimable;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

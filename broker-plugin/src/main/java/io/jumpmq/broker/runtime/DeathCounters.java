@@ -1,6 +1,6 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;

@@ -6,13 +6,13 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.ForwardOutput.Answer;
-import io.jumpmq.broker.queue.ForwardOutput.Result;
-import io.jumpmq.broker.queue.ForwardOutput.Route;
-import io.jumpmq.broker.queue.ForwardOutput.Target;
-import io.jumpmq.broker.queue.Publication;
-import io.jumpmq.broker.queue.PublishOutcome;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Answer;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Result;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Route;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Target;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.QueuePort;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -200,7 +200,7 @@ final class Forwarder {
         onCredit.run();
     }
 
-    /** See {@link io.jumpmq.broker.queue.QueueLeader#pauseDeadLetters}. */
+    /** See {@link io.jumpmq.broker.queue.port.QueueLeader#pauseDeadLetters}. */
     boolean pause() {
         pauses++;
         home.schedule(

@@ -2,12 +2,12 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.ConsumeOutcome;
-import io.jumpmq.broker.queue.ConsumerEndpoint;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.QueueConsumer;
-import io.jumpmq.broker.queue.Subscriber;
-import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.ConsumeOutcome;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Subscriber;
+import io.jumpmq.broker.queue.port.Subscription;
 import java.util.function.Function;
 
 /** A consumer of a local queue. What its queue says on its own loop is sent to the subscriber's. */

@@ -5,11 +5,11 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.MessageQueue;
-import io.jumpmq.broker.queue.NumberedPublish;
-import io.jumpmq.broker.queue.Publication;
-import io.jumpmq.broker.queue.PublishOutcome;
-import io.jumpmq.broker.queue.PublishTicket;
-import io.jumpmq.broker.queue.Stamp;
+import io.jumpmq.broker.queue.log.PublishTicket;
+import io.jumpmq.broker.queue.port.NumberedPublish;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.metrics.DropReason;
 
 /** Feeds publishes to a local queue, and answers those that it cannot take or has had before. On the queue's loop. */

@@ -2,11 +2,11 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.LogListener;
-import io.jumpmq.broker.queue.Progress;
-import io.jumpmq.broker.queue.QueueSettings;
-import io.jumpmq.broker.queue.ReplicaLog;
-import io.jumpmq.broker.queue.VolatileLog;
+import io.jumpmq.broker.queue.log.ReplicaLog;
+import io.jumpmq.broker.queue.log.VolatileLog;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.metrics.StoreFigures;
 import java.io.IOException;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.Fetched;
 import io.jumpmq.broker.queue.MessageQueue;
-import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Fetched;
+import io.jumpmq.broker.queue.port.QueueReply;
 import java.util.ArrayDeque;
 import java.util.Deque;
 

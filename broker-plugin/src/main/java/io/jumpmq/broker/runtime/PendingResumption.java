@@ -2,12 +2,12 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.LogListener;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.MessageLog;
-import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.Resumed;
-import io.jumpmq.broker.queue.Resumption;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.catalog.CatalogActor;
+import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;

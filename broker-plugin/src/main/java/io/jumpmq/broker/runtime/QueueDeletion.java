@@ -1,18 +1,18 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.ConsumerExit;
-import io.jumpmq.broker.queue.DeleteRequest;
-import io.jumpmq.broker.queue.DeleteResult;
-import io.jumpmq.broker.queue.DeleteResult.Status;
 import io.jumpmq.broker.queue.MessageQueue;
-import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.UnusedReason;
+import io.jumpmq.broker.queue.backlog.UnusedReason;
+import io.jumpmq.broker.queue.port.ConsumerExit;
+import io.jumpmq.broker.queue.port.DeleteRequest;
+import io.jumpmq.broker.queue.port.DeleteResult;
+import io.jumpmq.broker.queue.port.DeleteResult.Status;
+import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.runtime.QueueMailbox.Hold;
 
 /**

@@ -5,8 +5,8 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.LinkFigures;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.stats.LinkFigures;
 import io.jumpmq.metrics.DropCounters;
 import java.util.Set;
 

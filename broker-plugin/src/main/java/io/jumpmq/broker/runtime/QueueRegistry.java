@@ -1,17 +1,17 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.catalog.CatalogActor;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
-import io.jumpmq.broker.queue.ConsumerExit;
-import io.jumpmq.broker.queue.MessageLog;
 import io.jumpmq.broker.queue.MessageQueue;
-import io.jumpmq.broker.queue.QueueLeader;
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.queue.WriteBehind;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.WriteBehind;
+import io.jumpmq.broker.queue.port.ConsumerExit;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.Origin;
+import io.jumpmq.broker.queue.port.Origin;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;

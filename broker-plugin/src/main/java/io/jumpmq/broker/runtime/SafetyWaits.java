@@ -1,6 +1,6 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.queue.MessageLog;
+import io.jumpmq.broker.queue.log.MessageLog;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.queue.Origin;
-import io.jumpmq.broker.queue.Stamp;
+import io.jumpmq.broker.queue.port.Origin;
+import io.jumpmq.broker.queue.stored.Stamp;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.jumpmq.cluster.control;
 
-import io.jumpmq.broker.catalog.NodeAvailability;
-import io.jumpmq.broker.catalog.NodeAvailability.Cut;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.NodeAvailability.Cut;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package io.jumpmq.cluster.control;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaIndex;
 import io.jumpmq.broker.catalog.ReplicaRequest;
-import io.jumpmq.broker.catalog.ReplicaSet;
-import io.jumpmq.broker.catalog.Zones;
+import io.jumpmq.broker.catalog.decision.Zones;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueFigures;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.port.LeaderPort;
 
 /**
  * One loop's use of one leader, from a resumption to the next. An answer that belongs to an earlier attachment is ignored.

@@ -1,11 +1,11 @@
 package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.ConsumerExit;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.Resumed;
-import io.jumpmq.broker.queue.Subscriber;
-import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.broker.queue.port.ConsumerExit;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Subscriber;
+import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.cluster.failover.Attachment.Phase;
 import java.util.Collection;
 import java.util.LinkedHashSet;

@@ -1,10 +1,10 @@
 package io.jumpmq.cluster.failover;
 
-import io.jumpmq.broker.queue.LeaderPort;
-import io.jumpmq.broker.queue.Origin;
-import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.Resumed;
-import io.jumpmq.broker.queue.Resumption;
+import io.jumpmq.broker.queue.port.LeaderPort;
+import io.jumpmq.broker.queue.port.Origin;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
 import java.util.List;
 
 /** Tells a new leader that it need not wait for a loop that has never used its queue. */

@@ -1,13 +1,13 @@
 package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.ConsumeOutcome;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.MemberOptions;
-import io.jumpmq.broker.queue.Resumption;
-import io.jumpmq.broker.queue.Settlement;
-import io.jumpmq.broker.queue.Subscriber;
-import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.broker.queue.port.ConsumeOutcome;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.port.Subscriber;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.cluster.failover.Attachment.Phase;
 import io.jumpmq.metrics.DropReason;
 import java.util.Objects;

@@ -3,7 +3,7 @@ package io.jumpmq.cluster.failover;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
-import io.jumpmq.broker.queue.Origin;
+import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.metrics.DropCounters;
 import java.nio.charset.StandardCharsets;

@@ -1,11 +1,11 @@
 package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.NumberedPublish;
-import io.jumpmq.broker.queue.Publication;
-import io.jumpmq.broker.queue.PublishOutcome;
-import io.jumpmq.broker.queue.Resumption;
-import io.jumpmq.broker.queue.UnackedDeliveries;
+import io.jumpmq.broker.queue.port.NumberedPublish;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.cluster.failover.Attachment.Phase;
 import io.jumpmq.metrics.DropReason;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.Fetched;
-import io.jumpmq.broker.queue.LeaderPort;
-import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Fetched;
+import io.jumpmq.broker.queue.port.LeaderPort;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.cluster.failover.Attachment.Phase;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.jumpmq.cluster.failover;
 
-import io.jumpmq.broker.catalog.QueueSite;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.QueueSite;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.port.LeaderPort;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.queue.Publication;
+import io.jumpmq.broker.queue.port.Publication;
 
 /**
  * The byte before a published message. 0: nobody wants an answer; else 1 and the number of bits of {@link Publication#unconfirmed}. For

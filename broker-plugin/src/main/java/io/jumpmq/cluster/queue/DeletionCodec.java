@@ -1,7 +1,7 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.queue.DeleteRequest;
-import io.jumpmq.broker.queue.DeleteResult;
+import io.jumpmq.broker.queue.port.DeleteRequest;
+import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 

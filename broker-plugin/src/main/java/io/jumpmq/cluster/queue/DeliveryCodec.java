@@ -1,6 +1,6 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.netty.buffer.ByteBuf;

@@ -1,8 +1,8 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.queue.QueueCounters;
-import io.jumpmq.broker.queue.QueueFigures;
-import io.jumpmq.broker.queue.QueueStat;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 

@@ -1,7 +1,7 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.QueueLag;
+import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.cluster.link.Links;
 import java.util.HashMap;
 import java.util.Map;

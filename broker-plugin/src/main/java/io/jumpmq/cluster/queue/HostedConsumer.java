@@ -1,10 +1,10 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.queue.ConsumeOutcome;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.LeaderPort;
-import io.jumpmq.broker.queue.Subscriber;
-import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.broker.queue.port.ConsumeOutcome;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.LeaderPort;
+import io.jumpmq.broker.queue.port.Subscriber;
+import io.jumpmq.broker.queue.port.Subscription;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer of a queue that runs here whose client is connected to another node. */

@@ -1,10 +1,10 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.queue.ConsumeOutcome;
-import io.jumpmq.broker.queue.DeleteResult.Status;
-import io.jumpmq.broker.queue.PublishOutcome;
-import io.jumpmq.broker.queue.Settlement;
-import io.jumpmq.broker.queue.Subscriber.Cancellation;
+import io.jumpmq.broker.queue.port.ConsumeOutcome;
+import io.jumpmq.broker.queue.port.DeleteResult.Status;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.port.Subscriber.Cancellation;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.QueueReply;
-import io.jumpmq.broker.queue.QueueReply.Answered;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.QueueReply.Answered;
 import io.jumpmq.cluster.link.BatchWriter;
 import io.netty.buffer.ByteBuf;
 import java.util.function.BiConsumer;

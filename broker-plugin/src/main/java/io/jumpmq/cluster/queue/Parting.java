@@ -2,11 +2,11 @@ package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.ConsumerExit;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.LeaderPort;
-import io.jumpmq.broker.queue.Settlement;
-import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.broker.queue.port.ConsumerExit;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.LeaderPort;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.port.Subscription;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -2,11 +2,11 @@ package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.NumberedPublish;
-import io.jumpmq.broker.queue.Publication;
-import io.jumpmq.broker.queue.PublishOutcome;
-import io.jumpmq.broker.queue.QueueLag;
-import io.jumpmq.broker.queue.UnackedDeliveries;
+import io.jumpmq.broker.queue.port.NumberedPublish;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.UnackedDeliveries;
+import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;

@@ -1,7 +1,7 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.LeaderPort;
+import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.runtime.Claimants;
 import java.util.ArrayList;
 import java.util.HashMap;

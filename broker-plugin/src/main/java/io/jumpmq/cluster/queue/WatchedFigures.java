@@ -1,7 +1,7 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

@@ -1,6 +1,6 @@
 package io.jumpmq.cluster.replication;
 
-import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.stored.Inventory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.jumpmq.cluster.replication;
 
-import io.jumpmq.broker.catalog.Replica;
+import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.Inventory;
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Inventory;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package io.jumpmq.cluster.replication;
 
-import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
 import java.util.List;
 import java.util.Objects;

@@ -1,9 +1,9 @@
 package io.jumpmq.cluster.replication;
 
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.LogListener.Loaded;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.LogListener.Unreadable;
+import io.jumpmq.broker.queue.stored.LogListener.Loaded;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Unreadable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

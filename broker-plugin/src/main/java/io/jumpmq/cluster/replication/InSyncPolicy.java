@@ -1,11 +1,11 @@
 package io.jumpmq.cluster.replication;
 
-import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.HomeCongestion;
+import io.jumpmq.broker.queue.port.HomeCongestion;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

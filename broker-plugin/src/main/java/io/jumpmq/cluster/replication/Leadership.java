@@ -1,10 +1,10 @@
 package io.jumpmq.cluster.replication;
 
-import io.jumpmq.broker.catalog.Replica;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.Replica;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.HomeCongestion;
-import io.jumpmq.broker.queue.ReplicaLog;
+import io.jumpmq.broker.queue.log.ReplicaLog;
+import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import java.util.ArrayList;
 import java.util.List;

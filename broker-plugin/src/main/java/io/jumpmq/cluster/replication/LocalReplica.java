@@ -1,12 +1,12 @@
 package io.jumpmq.cluster.replication;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
-import io.jumpmq.broker.queue.LogListener;
-import io.jumpmq.broker.queue.LogListener.Loaded;
-import io.jumpmq.broker.queue.ReplicaLog;
+import io.jumpmq.broker.queue.log.ReplicaLog;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.LogListener.Loaded;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

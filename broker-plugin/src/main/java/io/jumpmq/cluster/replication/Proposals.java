@@ -1,10 +1,10 @@
 package io.jumpmq.cluster.replication;
 
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
 
 /** A leader's requests to the catalog for one queue. Only one can succeed per version of the set, so one is in flight at a time. */

@@ -1,8 +1,8 @@
 package io.jumpmq.cluster.replication;
 
-import io.jumpmq.broker.queue.Inventory;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Stamp;
+import io.jumpmq.broker.queue.stored.Inventory;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.cluster.link.BatchWriter;
 import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;

@@ -1,14 +1,14 @@
 package io.jumpmq.cluster.replication;
 
-import io.jumpmq.broker.catalog.QueueMove;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.QueueSite;
-import io.jumpmq.broker.catalog.Replica;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.QueueMove;
+import io.jumpmq.broker.catalog.replica.QueueSite;
+import io.jumpmq.broker.catalog.replica.Replica;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.QueueLeader;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import io.jumpmq.cluster.link.LaneAcceptor;

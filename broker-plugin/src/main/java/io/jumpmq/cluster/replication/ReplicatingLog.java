@@ -1,16 +1,16 @@
 package io.jumpmq.cluster.replication;
 
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.DeathReason;
-import io.jumpmq.broker.queue.HomeCongestion;
-import io.jumpmq.broker.queue.Inventory;
-import io.jumpmq.broker.queue.LogListener;
-import io.jumpmq.broker.queue.LogListener.Loaded;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.MessageLog;
-import io.jumpmq.broker.queue.Priorities;
-import io.jumpmq.broker.queue.QueueEntry;
-import io.jumpmq.broker.queue.ReplicaLog;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.ReplicaLog;
+import io.jumpmq.broker.queue.port.HomeCongestion;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.Inventory;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.LogListener.Loaded;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Priorities;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

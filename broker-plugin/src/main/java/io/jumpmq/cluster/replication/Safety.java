@@ -1,6 +1,6 @@
 package io.jumpmq.cluster.replication;
 
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

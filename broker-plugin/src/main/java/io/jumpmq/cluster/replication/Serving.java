@@ -1,9 +1,9 @@
 package io.jumpmq.cluster.replication;
 
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
-import io.jumpmq.broker.catalog.ReplicaSet;
-import io.jumpmq.broker.queue.LogListener.Recovered;
-import io.jumpmq.broker.queue.QueueLeader;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.jumpmq.cluster.replication;
 
-import io.jumpmq.broker.queue.Inventory;
+import io.jumpmq.broker.queue.stored.Inventory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 

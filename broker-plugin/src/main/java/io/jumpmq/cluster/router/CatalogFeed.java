@@ -1,8 +1,8 @@
 package io.jumpmq.cluster.router;
 
-import io.jumpmq.broker.catalog.CatalogLog;
-import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogRecorder;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;

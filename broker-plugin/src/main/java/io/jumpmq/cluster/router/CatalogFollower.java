@@ -1,9 +1,9 @@
 package io.jumpmq.cluster.router;
 
-import io.jumpmq.broker.catalog.CatalogDifference;
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.InapplicableException;
+import io.jumpmq.broker.catalog.log.CatalogDifference;
+import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.jumpmq.cluster.router;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.Publication;
-import io.jumpmq.broker.queue.PublishOutcome;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.QueuePort;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.jumpmq.cluster.router;
 
-import io.jumpmq.broker.catalog.CatalogLog;
-import io.jumpmq.broker.catalog.CatalogLog.Batch;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogLog.Batch;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;

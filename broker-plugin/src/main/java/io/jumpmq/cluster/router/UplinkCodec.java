@@ -1,12 +1,12 @@
 package io.jumpmq.cluster.router;
 
 import io.jumpmq.broker.Load;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ChangeCodec;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.CommandCodec;
 import io.jumpmq.broker.catalog.StaleEpochException;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.broker.catalog.codec.CommandCodec;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.LoadCodec;

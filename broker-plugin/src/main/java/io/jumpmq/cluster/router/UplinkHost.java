@@ -1,8 +1,8 @@
 package io.jumpmq.cluster.router;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.cluster.link.Fragments;

@@ -2,8 +2,8 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
-import io.jumpmq.broker.queue.LinkFigures;
-import io.jumpmq.broker.queue.QueueLag;
+import io.jumpmq.broker.queue.stats.LinkFigures;
+import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
 import java.util.LinkedHashMap;

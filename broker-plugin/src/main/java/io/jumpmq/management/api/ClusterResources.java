@@ -1,6 +1,6 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.catalog.NodeTags;
+import io.jumpmq.broker.catalog.replica.NodeTags;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;

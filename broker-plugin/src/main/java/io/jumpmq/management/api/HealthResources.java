@@ -10,7 +10,7 @@ import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;

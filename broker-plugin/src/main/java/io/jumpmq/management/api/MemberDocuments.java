@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.ElasticFigures;
-import io.jumpmq.broker.queue.ElasticSettings;
-import io.jumpmq.broker.queue.ElasticSnapshot;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.stats.ElasticFigures;
+import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.ring.Assignment;
 import java.util.LinkedHashMap;
 import java.util.List;

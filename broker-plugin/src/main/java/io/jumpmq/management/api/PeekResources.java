@@ -2,9 +2,9 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.LogListener;
-import io.jumpmq.broker.queue.QueueLeader;
-import io.jumpmq.broker.queue.QueueUnreachableException;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueueUnreachableException;
+import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;

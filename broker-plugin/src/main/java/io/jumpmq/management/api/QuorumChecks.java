@@ -1,9 +1,9 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.catalog.NodeAvailability;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.management.http.Answer;

@@ -1,10 +1,10 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.ReplicaSet;
-import io.jumpmq.broker.catalog.Zones;
+import io.jumpmq.broker.catalog.decision.Zones;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import io.jumpmq.broker.runtime.ReplicationStatus.Follower;
 import io.jumpmq.management.node.ReplicaHealth;

@@ -4,7 +4,7 @@ import io.jumpmq.broker.DrainProbe;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RingMember;
-import io.jumpmq.broker.queue.Remainder;
+import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;

@@ -1,8 +1,8 @@
 package io.jumpmq.management.definitions;
 
-import io.jumpmq.broker.catalog.CatalogActor;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.RefusedCommandException;
+import io.jumpmq.broker.catalog.log.CatalogActor;
+import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.jumpmq.management.http;
 
 import io.jumpmq.broker.AlarmException;
-import io.jumpmq.broker.catalog.NoQuorumException;
-import io.jumpmq.broker.catalog.OutcomeUnknownException;
 import io.jumpmq.broker.catalog.StaleEpochException;
-import io.jumpmq.broker.queue.QueueUnreachableException;
+import io.jumpmq.broker.catalog.log.NoQuorumException;
+import io.jumpmq.broker.catalog.log.OutcomeUnknownException;
+import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.value.AmqpException;
 
 /** A request that cannot be carried out: its status, and the two texts of RabbitMQ's error documents. */

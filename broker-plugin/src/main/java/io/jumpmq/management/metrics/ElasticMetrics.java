@@ -1,7 +1,7 @@
 package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.ElasticFigures;
+import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.management.node.Node;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.runtime.DeathCounters;
 import io.jumpmq.broker.runtime.DeathCounters.Strategy;
 import io.jumpmq.metrics.ChannelCounters;

@@ -1,6 +1,6 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.metrics.ChannelCounters;

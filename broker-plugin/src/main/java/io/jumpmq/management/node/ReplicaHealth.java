@@ -1,9 +1,9 @@
 package io.jumpmq.management.node;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.ReplicaSet;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.catalog.Zones;
+import io.jumpmq.broker.catalog.decision.Zones;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;

@@ -1,7 +1,7 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.UnackedDeliveries;
+import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;

@@ -5,7 +5,7 @@ import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ChannelInfo;

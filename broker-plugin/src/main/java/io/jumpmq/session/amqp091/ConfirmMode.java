@@ -1,8 +1,8 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.Method;
-import io.jumpmq.broker.queue.ConfirmWindow;
-import io.jumpmq.broker.queue.PublishOutcome;
+import io.jumpmq.broker.queue.port.ConfirmWindow;
+import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.metrics.ChannelCounters;
 
 /** A channel that confirms what it publishes: in a batch, when the turn ends. */

@@ -1,7 +1,7 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

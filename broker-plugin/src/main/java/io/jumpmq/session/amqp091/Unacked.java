@@ -1,8 +1,8 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.QueuePort;
 import org.jspecify.annotations.Nullable;
 
 /** A delivery that waits for its acknowledgement. */

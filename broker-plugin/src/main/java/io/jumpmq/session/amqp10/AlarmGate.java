@@ -2,7 +2,7 @@ package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.flow.ConnectionMemory;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.session.PublisherFlow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.ConsumerMember;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.MemberOptions;
+import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.value.LongString;
 import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.UnsignedByte;

@@ -1,10 +1,10 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.Authorization;
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.GeneratedNames;

@@ -1,6 +1,6 @@
 package io.jumpmq.session.amqp10;
 
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.QueuePort;
 import org.apache.qpid.proton.engine.Sender;
 
 /**

@@ -3,8 +3,8 @@ package io.jumpmq.session.amqp10;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.QueuePort;
-import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConsumerInfo;
@@ -336,7 +336,7 @@ final class SessionMachine {
     }
 
     /** Settles a delivery with others that are settled in this turn. */
-    void settle(QueueRecord record, QueuePort queue, io.jumpmq.broker.queue.Delivery delivery, Settlement how) {
+    void settle(QueueRecord record, QueuePort queue, io.jumpmq.broker.queue.port.Delivery delivery, Settlement how) {
         if (how == Settlement.ACK) {
             counters.acknowledged(record.settings().quorum());
         }

@@ -1,7 +1,7 @@
 package io.jumpmq.store.catalog;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ChangeCodec;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.NotWrittenException;

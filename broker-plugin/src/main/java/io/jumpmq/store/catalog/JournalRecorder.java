@@ -1,9 +1,9 @@
 package io.jumpmq.store.catalog;
 
-import io.jumpmq.broker.catalog.CatalogLog;
-import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.SiteIds;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogRecorder;
 import io.jumpmq.store.disk.NotWrittenException;
 import io.jumpmq.store.disk.StoreFailure;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.jumpmq.store.catalog;
 
-import io.jumpmq.broker.catalog.CatalogLog;
-import io.jumpmq.broker.catalog.CatalogRecorder;
-import io.jumpmq.broker.catalog.RefusedCommandException;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogRecorder;
+import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.broker.loop.Loop;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -3,11 +3,11 @@ package io.jumpmq.store.format;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ChangeCodec;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Stamp;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

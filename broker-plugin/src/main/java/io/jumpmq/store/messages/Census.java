@@ -1,11 +1,11 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.queue.BucketedPositions;
-import io.jumpmq.broker.queue.Inventory;
-import io.jumpmq.broker.queue.LogListener.Died;
-import io.jumpmq.broker.queue.LogListener.Group;
-import io.jumpmq.broker.queue.LogListener.Recovered;
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.BucketedPositions;
+import io.jumpmq.broker.queue.stored.Inventory;
+import io.jumpmq.broker.queue.stored.LogListener.Died;
+import io.jumpmq.broker.queue.stored.LogListener.Group;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

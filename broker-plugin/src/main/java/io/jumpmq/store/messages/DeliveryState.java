@@ -1,9 +1,9 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.queue.DeathReason;
-import io.jumpmq.broker.queue.Inventory;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Priorities;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.Inventory;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Priorities;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,6 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.store.format.Records;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

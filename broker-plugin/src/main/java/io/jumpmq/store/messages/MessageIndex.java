@@ -1,9 +1,9 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.queue.Inventory;
-import io.jumpmq.broker.queue.LogListener.Recovered;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.Inventory;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;

@@ -3,9 +3,9 @@ package io.jumpmq.store.messages;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Priorities;
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Priorities;
+import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.NotWrittenException;
 import io.jumpmq.store.format.DamageHandler;

@@ -1,6 +1,6 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.queue.BucketedPositions;
+import io.jumpmq.broker.queue.stored.BucketedPositions;
 import io.jumpmq.store.format.Varints;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Priorities;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Priorities;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;

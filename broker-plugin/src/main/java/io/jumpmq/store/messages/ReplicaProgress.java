@@ -1,6 +1,6 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.store.format.Records;
 import java.io.IOException;
 import java.util.HashMap;

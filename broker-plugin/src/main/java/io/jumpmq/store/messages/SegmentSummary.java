@@ -1,6 +1,6 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;

@@ -1,7 +1,7 @@
 package io.jumpmq.store.messages;
 
 import io.jumpmq.broker.message.MessageFormat;
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.messages.MessageSegments.Slot;
 import java.io.IOException;

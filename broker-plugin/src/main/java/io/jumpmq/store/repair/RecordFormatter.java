@@ -1,11 +1,11 @@
 package io.jumpmq.store.repair;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ChangeCodec;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.DeathReason;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Stamp;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.DeliveryState;

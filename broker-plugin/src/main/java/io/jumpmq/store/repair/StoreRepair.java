@@ -1,10 +1,10 @@
 package io.jumpmq.store.repair;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.QueueMove;
-import io.jumpmq.broker.catalog.QueueSite;
-import io.jumpmq.broker.catalog.Replica;
 import io.jumpmq.broker.catalog.SiteIds;
+import io.jumpmq.broker.catalog.replica.QueueMove;
+import io.jumpmq.broker.catalog.replica.QueueSite;
+import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.store.StoreDisks;

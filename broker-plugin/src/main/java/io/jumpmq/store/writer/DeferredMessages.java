@@ -1,7 +1,7 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.store.messages.DeliveryState;
 import java.util.ArrayDeque;
 import java.util.HashMap;

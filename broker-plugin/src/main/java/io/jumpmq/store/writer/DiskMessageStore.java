@@ -2,11 +2,11 @@ package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.LogListener;
-import io.jumpmq.broker.queue.LogListener.Recovered;
-import io.jumpmq.broker.queue.Progress;
-import io.jumpmq.broker.queue.QueueSettings;
-import io.jumpmq.broker.queue.ReplicaLog;
+import io.jumpmq.broker.queue.log.ReplicaLog;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
+import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.broker.runtime.Backup;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.broker.runtime.MessageStore;

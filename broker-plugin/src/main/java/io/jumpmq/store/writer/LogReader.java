@@ -1,13 +1,13 @@
 package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.Inventory;
-import io.jumpmq.broker.queue.LogListener.Loaded;
-import io.jumpmq.broker.queue.LogListener.Recovered;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.LogListener.Unreadable;
-import io.jumpmq.broker.queue.Priorities;
-import io.jumpmq.broker.queue.QueueSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.Inventory;
+import io.jumpmq.broker.queue.stored.LogListener.Loaded;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Unreadable;
+import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegments.Slot;

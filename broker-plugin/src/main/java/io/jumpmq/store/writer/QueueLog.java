@@ -2,16 +2,16 @@ package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.DeathReason;
-import io.jumpmq.broker.queue.Inventory;
-import io.jumpmq.broker.queue.LogListener;
-import io.jumpmq.broker.queue.LogListener.Loaded;
-import io.jumpmq.broker.queue.LogListener.Recovered;
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Priorities;
-import io.jumpmq.broker.queue.QueueEntry;
-import io.jumpmq.broker.queue.QueueSettings;
-import io.jumpmq.broker.queue.ReplicaLog;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.ReplicaLog;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.Inventory;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.LogListener.Loaded;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.store.messages.DeliveryState;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.queue.Priorities;
+import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.store.messages.MessageSegments.Slot;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.jumpmq.store.writer;
 
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

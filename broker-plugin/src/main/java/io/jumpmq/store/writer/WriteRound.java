@@ -1,7 +1,7 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.queue.LogListener.Stored;
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.metrics.StoreCounters;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegments.Commit;

@@ -7,8 +7,9 @@ import static io.jumpmq.broker.catalog.ReplicatedCatalog.node;
 import static io.jumpmq.broker.catalog.ReplicatedCatalog.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.NodeAvailability.Cut;
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.catalog.replica.NodeAvailability.Cut;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.queue.stored.Progress;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;

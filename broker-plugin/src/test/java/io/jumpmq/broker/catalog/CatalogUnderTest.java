@@ -1,8 +1,9 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.TestIds;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.value.FieldTable;
 import java.util.ArrayList;

@@ -2,8 +2,10 @@ package io.jumpmq.broker.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.CatalogLog.Decision;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogLog.Decision;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;

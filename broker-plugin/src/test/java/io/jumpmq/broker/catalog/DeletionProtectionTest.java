@@ -4,6 +4,7 @@ import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.broker.catalog.log.CatalogDifference;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
@@ -29,8 +30,7 @@ class DeletionProtectionTest {
         CatalogUnderTest other = new CatalogUnderTest();
         for (boolean on : new boolean[] {true, false}) {
             node.run(on ? PROTECT : UNPROTECT);
-            CatalogDifference.between(other.catalog, node.catalog.snapshot())
-                    .forEach(other.catalog::apply);
+            CatalogDifference.between(other.catalog, node.catalog.snapshot()).forEach(other.catalog::apply);
             assertThat(other.vhost().isProtected()).isEqualTo(on);
         }
     }

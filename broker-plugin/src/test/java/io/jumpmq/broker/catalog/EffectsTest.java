@@ -3,8 +3,8 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
-import io.jumpmq.broker.queue.QueueSettings;
-import io.jumpmq.broker.queue.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.lang.reflect.RecordComponent;

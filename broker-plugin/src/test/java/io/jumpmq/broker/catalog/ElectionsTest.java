@@ -2,7 +2,8 @@ package io.jumpmq.broker.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.Elections.Election;
+import io.jumpmq.broker.catalog.replica.Elections;
+import io.jumpmq.broker.catalog.replica.Elections.Election;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

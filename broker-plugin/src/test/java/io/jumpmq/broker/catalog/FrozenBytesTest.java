@@ -5,6 +5,8 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.broker.catalog.codec.CommandCodec;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.security.NamePattern;
 import io.jumpmq.security.PasswordHash;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.Policy.Target;
 import io.jumpmq.broker.node.TestIds;
-import io.jumpmq.broker.queue.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import java.util.List;

@@ -3,7 +3,10 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.QueueMove.Step;
+import io.jumpmq.broker.catalog.log.CatalogDifference;
+import io.jumpmq.broker.catalog.replica.QueueMove;
+import io.jumpmq.broker.catalog.replica.QueueMove.Step;
+import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;

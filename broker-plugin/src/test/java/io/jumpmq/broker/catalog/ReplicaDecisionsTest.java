@@ -11,9 +11,11 @@ import static io.jumpmq.broker.catalog.ReplicatedCatalog.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.NodeAvailability.Cut;
+import io.jumpmq.broker.catalog.decision.Decisions;
+import io.jumpmq.broker.catalog.replica.NodeAvailability.Cut;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.queue.stored.Progress;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;

@@ -4,8 +4,14 @@ import static io.jumpmq.broker.catalog.ReplicatedCatalog.V;
 import static io.jumpmq.broker.catalog.ReplicatedCatalog.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.broker.catalog.codec.CommandCodec;
+import io.jumpmq.broker.catalog.log.CatalogDifference;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.Replica;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.value.AmqpException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,10 +1,13 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.decision.Decisions;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.value.FieldTable;
 import java.util.Arrays;

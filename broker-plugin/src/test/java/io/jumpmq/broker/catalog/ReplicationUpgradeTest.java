@@ -7,6 +7,10 @@ import static io.jumpmq.broker.catalog.ReplicatedCatalog.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.broker.catalog.replica.QueueMove;
+import io.jumpmq.broker.catalog.replica.QueueSite;
+import io.jumpmq.broker.catalog.replica.Replica;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.value.FieldTable;
 import java.util.List;
 import java.util.Map;

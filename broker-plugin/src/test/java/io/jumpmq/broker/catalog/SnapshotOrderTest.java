@@ -4,6 +4,7 @@ import static io.jumpmq.broker.catalog.CatalogUnderTest.CONNECTION;
 import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.Permission;
 import io.jumpmq.value.FieldTable;

@@ -6,6 +6,9 @@ import static io.jumpmq.broker.catalog.ReplicatedCatalog.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.broker.catalog.decision.Zones;
+import io.jumpmq.broker.catalog.log.CatalogDifference;
+import io.jumpmq.broker.catalog.replica.NodeTags;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Collectors;

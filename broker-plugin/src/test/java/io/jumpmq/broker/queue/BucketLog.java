@@ -1,8 +1,13 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.LogListener.Loaded;
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.LogListener.Loaded;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Priorities;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

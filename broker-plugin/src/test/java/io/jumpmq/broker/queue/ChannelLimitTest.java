@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import org.junit.jupiter.api.Test;
 
 class ChannelLimitTest {

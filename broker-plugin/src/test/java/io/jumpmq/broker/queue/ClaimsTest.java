@@ -3,9 +3,14 @@ package io.jumpmq.broker.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LeaderUnderTest.Client;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Origin;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.Settlement;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

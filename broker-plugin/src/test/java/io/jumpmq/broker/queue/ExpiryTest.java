@@ -2,6 +2,9 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.backlog.UnusedReason;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import org.junit.jupiter.api.Test;
 
 class ExpiryTest {

@@ -2,6 +2,10 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.stats.QueueCounters;
 import org.junit.jupiter.api.Test;
 
 class FairDispatchTest {

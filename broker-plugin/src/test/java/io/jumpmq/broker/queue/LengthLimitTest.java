@@ -1,9 +1,12 @@
 package io.jumpmq.broker.queue;
 
-import static io.jumpmq.broker.queue.QueueSettings.Overflow.REJECT_PUBLISH;
-import static io.jumpmq.broker.queue.QueueSettings.Overflow.REJECT_PUBLISH_DLX;
+import static io.jumpmq.broker.queue.settings.QueueSettings.Overflow.REJECT_PUBLISH;
+import static io.jumpmq.broker.queue.settings.QueueSettings.Overflow.REJECT_PUBLISH_DLX;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.PublishTicket;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

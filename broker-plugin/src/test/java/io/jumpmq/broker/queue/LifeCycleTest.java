@@ -3,6 +3,11 @@ package io.jumpmq.broker.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.jumpmq.broker.queue.backlog.UnusedReason;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.ConsumeOutcome;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

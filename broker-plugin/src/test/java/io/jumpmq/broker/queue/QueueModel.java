@@ -1,7 +1,10 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import java.util.List;
 
 /**

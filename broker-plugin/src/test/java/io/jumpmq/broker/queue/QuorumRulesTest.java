@@ -2,6 +2,8 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Delivery;
 import org.junit.jupiter.api.Test;
 
 class QuorumRulesTest {

@@ -3,11 +3,14 @@ package io.jumpmq.broker.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
 import java.util.ArrayList;
 import java.util.List;
 
 /** A channel that remembers what its consumers were told. */
-final class RecordingChannel implements ConsumerEndpoint {
+public final class RecordingChannel implements ConsumerEndpoint {
     /** What was delivered and not yet {@linkplain #taken taken}. */
     final List<Delivery> deliveries = new ArrayList<>();
 

@@ -1,5 +1,9 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.UnusedReason;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayList;
 import java.util.List;

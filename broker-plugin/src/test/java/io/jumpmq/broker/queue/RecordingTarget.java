@@ -1,22 +1,24 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.backlog.ForwardOutput;
+import io.jumpmq.broker.queue.log.QueueEntry;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
 /** The only target of a queue's forwarded messages. It answers when the test says so. */
-final class RecordingTarget implements ForwardOutput.Target {
+public final class RecordingTarget implements ForwardOutput.Target {
     private final Consumer<QueueEntry> onSend;
     private final Map<QueueEntry, ForwardOutput.Answer> unanswered = new HashMap<>();
     private QueueEntry routed;
 
-    RecordingTarget(Consumer<QueueEntry> onSend) {
+    public RecordingTarget(Consumer<QueueEntry> onSend) {
         this.onSend = onSend;
     }
 
-    ForwardOutput.Route route(QueueEntry entry) {
+    public ForwardOutput.Route route(QueueEntry entry) {
         routed = entry;
         return new ForwardOutput.Route(entry.message(), List.of(this));
     }

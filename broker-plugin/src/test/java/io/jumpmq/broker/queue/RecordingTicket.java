@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.queue.log.PublishTicket;
 import java.util.List;
 
 /** Notes the answer to one publish in a list that several may share. */

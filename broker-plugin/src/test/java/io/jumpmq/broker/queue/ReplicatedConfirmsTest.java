@@ -1,8 +1,10 @@
 package io.jumpmq.broker.queue;
 
-import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
+import static io.jumpmq.broker.queue.port.PublishOutcome.ACCEPTED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Settlement;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

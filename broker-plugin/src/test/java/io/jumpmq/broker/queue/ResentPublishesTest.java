@@ -1,12 +1,15 @@
 package io.jumpmq.broker.queue;
 
-import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
-import static io.jumpmq.broker.queue.PublishOutcome.REFUSED;
-import static io.jumpmq.broker.queue.PublishOutcome.UNREACHABLE;
+import static io.jumpmq.broker.queue.port.PublishOutcome.ACCEPTED;
+import static io.jumpmq.broker.queue.port.PublishOutcome.REFUSED;
+import static io.jumpmq.broker.queue.port.PublishOutcome.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.LeaderUnderTest.Client;
+import io.jumpmq.broker.queue.port.Fetched;
+import io.jumpmq.broker.queue.port.Origin;
+import io.jumpmq.broker.queue.port.QueueReply;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,13 +1,19 @@
 package io.jumpmq.broker.queue;
 
-import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
-import static io.jumpmq.broker.queue.PublishOutcome.UNKNOWN;
-import static io.jumpmq.broker.queue.PublishOutcome.UNREACHABLE;
+import static io.jumpmq.broker.queue.port.PublishOutcome.ACCEPTED;
+import static io.jumpmq.broker.queue.port.PublishOutcome.UNKNOWN;
+import static io.jumpmq.broker.queue.port.PublishOutcome.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LeaderUnderTest.Client;
+import io.jumpmq.broker.queue.port.DeleteRequest;
+import io.jumpmq.broker.queue.port.DeleteResult;
+import io.jumpmq.broker.queue.port.Fetched;
+import io.jumpmq.broker.queue.port.Origin;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Settlement;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,8 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.consumer.RoundRobin;
 import org.junit.jupiter.api.Test;
 
 class RoundRobinTest {

@@ -1,6 +1,8 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.queue.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;

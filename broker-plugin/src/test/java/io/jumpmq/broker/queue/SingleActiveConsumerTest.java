@@ -2,6 +2,10 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.Consumers;
+import io.jumpmq.broker.queue.port.ConsumeOutcome;
+import io.jumpmq.broker.queue.port.Delivery;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

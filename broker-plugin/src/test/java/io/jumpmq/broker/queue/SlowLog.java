@@ -1,6 +1,11 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Priorities;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

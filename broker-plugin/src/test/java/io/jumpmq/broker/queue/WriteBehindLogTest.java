@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.PublishTicket;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.WriteBehind;
+import io.jumpmq.broker.queue.log.WriteBehindLog;
+import io.jumpmq.broker.queue.port.Delivery;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

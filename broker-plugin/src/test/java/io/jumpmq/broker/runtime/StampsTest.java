@@ -3,7 +3,7 @@ package io.jumpmq.broker.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.Origin;
+import io.jumpmq.broker.queue.port.Origin;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 

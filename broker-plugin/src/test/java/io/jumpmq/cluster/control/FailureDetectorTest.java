@@ -2,7 +2,7 @@ package io.jumpmq.cluster.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.netty.buffer.ByteBuf;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.port.QueueReply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,10 +3,10 @@ package io.jumpmq.cluster.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.Delivery;
-import io.jumpmq.broker.queue.MemberOptions;
-import io.jumpmq.broker.queue.Resumed;
-import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.jumpmq.session.amqp091.BasicFormat;

@@ -6,7 +6,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
-import io.jumpmq.broker.queue.HomeCongestion;
+import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.Links;

@@ -8,7 +8,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.TestIds;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.BatchWriter;
 import io.jumpmq.cluster.link.Lane;

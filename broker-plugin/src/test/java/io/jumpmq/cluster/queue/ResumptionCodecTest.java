@@ -1,11 +1,11 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.MemberOptions;
-import io.jumpmq.broker.queue.Origin;
-import io.jumpmq.broker.queue.Resumed;
-import io.jumpmq.broker.queue.Resumption;
-import io.jumpmq.broker.queue.Subscription;
+import io.jumpmq.broker.queue.port.Origin;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.cluster.queue.ResumptionCodec.Received;
 import io.jumpmq.cluster.queue.ResumptionCodec.ReceivedConsumer;
 import io.jumpmq.testing.WireSamples;

@@ -2,9 +2,9 @@ package io.jumpmq.cluster.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.ReplicaSet;
-import io.jumpmq.broker.queue.Progress;
-import io.jumpmq.broker.queue.Settlement;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.stored.Progress;
 import java.io.IOException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

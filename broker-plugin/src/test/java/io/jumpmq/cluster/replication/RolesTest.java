@@ -3,8 +3,8 @@ package io.jumpmq.cluster.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ReplicaSet;
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.queue.stored.Progress;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

@@ -2,10 +2,10 @@ package io.jumpmq.cluster.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.QueueSite;
-import io.jumpmq.broker.catalog.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.QueueSite;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.Incarnation;
-import io.jumpmq.broker.queue.Progress;
+import io.jumpmq.broker.queue.stored.Progress;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

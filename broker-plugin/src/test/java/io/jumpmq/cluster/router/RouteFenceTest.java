@@ -1,7 +1,7 @@
 package io.jumpmq.cluster.router;
 
-import static io.jumpmq.broker.queue.PublishOutcome.ACCEPTED;
-import static io.jumpmq.broker.queue.PublishOutcome.STALE;
+import static io.jumpmq.broker.queue.port.PublishOutcome.ACCEPTED;
+import static io.jumpmq.broker.queue.port.PublishOutcome.STALE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,9 +9,9 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.Publication;
-import io.jumpmq.broker.queue.PublishOutcome;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.cluster.queue.RouteVersion;
 import io.jumpmq.cluster.router.CatalogFollower.Progress;
 import io.jumpmq.session.amqp091.BasicFormat;

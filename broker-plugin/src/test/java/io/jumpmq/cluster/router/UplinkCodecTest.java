@@ -3,10 +3,10 @@ package io.jumpmq.cluster.router;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.Load;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.StaleEpochException;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.gossip.Address;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;

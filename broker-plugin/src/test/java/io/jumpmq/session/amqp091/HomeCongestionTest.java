@@ -7,7 +7,7 @@ import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.QueuePort;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.PublisherFlow;
 import io.jumpmq.value.FieldTable;

@@ -5,8 +5,8 @@ import static io.jumpmq.session.amqp091.ScriptedClient.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.OperatorChannel;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
-import io.jumpmq.broker.queue.DeleteRequest;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
+import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.metrics.NodeCounters;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.RefusedCommandException;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.broker.loop.Loop;
 import java.util.ArrayList;
 import java.util.List;

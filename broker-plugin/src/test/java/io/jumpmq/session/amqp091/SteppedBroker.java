@@ -1,8 +1,8 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.catalog.CatalogLog;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.TestIds;

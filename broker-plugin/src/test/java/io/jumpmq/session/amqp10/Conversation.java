@@ -3,7 +3,7 @@ package io.jumpmq.session.amqp10;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.amqp10.management.ManagementNode;
 import io.jumpmq.session.amqp10.message.Sections;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.amqp10.message.Amqp10Format;

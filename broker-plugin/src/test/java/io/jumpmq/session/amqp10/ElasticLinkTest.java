@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.ElasticSnapshot;
-import io.jumpmq.broker.queue.QueueReply;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.Fetched;
+import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;

@@ -2,11 +2,11 @@ package io.jumpmq.store.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.CatalogLog;
-import io.jumpmq.broker.catalog.CatalogLog.Outcome;
-import io.jumpmq.broker.catalog.CatalogRecorder;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.log.CatalogRecorder;
 import io.jumpmq.store.VhostOfUser;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

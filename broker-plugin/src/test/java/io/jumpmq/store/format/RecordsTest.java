@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ChangeCodec;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.session.PingFormat;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.repair.RecordFormatter;

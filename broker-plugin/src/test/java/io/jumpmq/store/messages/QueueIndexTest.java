@@ -2,9 +2,9 @@ package io.jumpmq.store.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.queue.Inventory;
-import io.jumpmq.broker.queue.LogListener.Recovered;
-import io.jumpmq.broker.queue.LogListener.Stored;
+import io.jumpmq.broker.queue.stored.Inventory;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;

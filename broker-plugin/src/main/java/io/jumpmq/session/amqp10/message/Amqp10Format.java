@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
-import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.session.amqp10.types.ListFields;
 import io.jumpmq.session.amqp10.types.MapSection;
 import io.jumpmq.session.amqp10.types.TypeCode;

@@ -1,6 +1,6 @@
 package io.jumpmq.session.amqp10.message;
 
-import io.jumpmq.broker.queue.DeadLetter;
+import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.session.amqp10.types.MapSection;
 import io.jumpmq.session.amqp10.types.ValueWriter;
 import io.netty.buffer.ByteBuf;

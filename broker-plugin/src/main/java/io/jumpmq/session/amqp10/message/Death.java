@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A death of a message, which AMQP 0-9-1 has in the header x-death and 1.0 in the annotation x-opt-deaths, the latest first.
  *
- * @param reason as {@link io.jumpmq.broker.queue.DeathReason} spells it
+ * @param reason as {@link io.jumpmq.broker.queue.stored.DeathReason} spells it
  * @param count how often it died in this queue for this reason
  * @param firstMillis when it did so first, since 1970
  * @param lastMillis when it did so last; the header does not tell

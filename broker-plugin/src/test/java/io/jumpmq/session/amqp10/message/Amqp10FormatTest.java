@@ -18,8 +18,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
-import io.jumpmq.broker.queue.DeadLetter;
-import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.forward.DeadLetter;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.session.amqp10.types.Values;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;

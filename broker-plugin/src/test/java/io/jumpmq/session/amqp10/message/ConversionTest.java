@@ -16,8 +16,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.DeadLetter;
-import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.forward.DeadLetter;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;

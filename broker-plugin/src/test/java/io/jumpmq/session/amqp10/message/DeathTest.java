@@ -12,8 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
-import io.jumpmq.broker.queue.DeadLetter;
-import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.forward.DeadLetter;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.value.FieldTable;
 import java.time.Instant;
 import java.util.Date;

@@ -6,8 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.DeadLetter;
-import io.jumpmq.broker.queue.DeathReason;
+import io.jumpmq.broker.queue.forward.DeadLetter;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;

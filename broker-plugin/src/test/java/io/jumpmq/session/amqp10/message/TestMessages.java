@@ -3,7 +3,7 @@ package io.jumpmq.session.amqp10.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.Delivery;
+import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;

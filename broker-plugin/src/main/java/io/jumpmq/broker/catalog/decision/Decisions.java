@@ -1,0 +1,411 @@
+package io.jumpmq.broker.catalog.decision;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DeletionProtection;
+import io.jumpmq.broker.catalog.GroupSize;
+import io.jumpmq.broker.catalog.MemberWeight;
+import io.jumpmq.broker.catalog.PlacementTag;
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Removal;
+import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.node.ConnectionId;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * What comes of each command, by the state of the catalog alone: no clock, no chance, no order but one that every node has. So
+ * all nodes that have applied the same changes decide alike. Changes nothing.
+ */
+public final class Decisions implements Command.Visitor<List<Change>> {
+    private final Catalog catalog;
+    private final HoldingQueues holding;
+    private final Topology topology;
+    private final QueueLocator locator;
+    private final QueueMoves moves;
+    private final NodeLifecycle lifecycle;
+    private final ReplicaOperations operations;
+
+    private Decisions(Catalog catalog) {
+        this.catalog = catalog;
+        this.holding = new HoldingQueues(catalog);
+        this.topology = new Topology(catalog.types(), holding);
+        this.locator = new QueueLocator(catalog);
+        this.moves = new QueueMoves(catalog);
+        this.lifecycle = new NodeLifecycle(catalog);
+        this.operations = new ReplicaOperations(catalog);
+    }
+
+    /**
+     * Decides a command: the changes it takes, none when all is as wanted already. Whatever {@link Catalog#apply}, or the log, could
+     * refuse is refused here.
+     *
+     * @throws AmqpException when it is refused
+     */
+    public static List<Change> decide(Catalog catalog, Command command) {
+        if (command instanceof Command.OfReplicas) {
+            catalog.cluster().requireReplication();
+        }
+        List<Change> changes = command.accept(new Decisions(catalog));
+        changes.forEach(ChangeCodec::require);
+        return changes;
+    }
+
+    private VirtualHost vhost(Command.InVirtualHost command) {
+        return catalog.requireVhost(command.vhost());
+    }
+
+    // What is in virtual hosts.
+
+    @Override
+    public List<Change> declareExchange(Command.DeclareExchange command) {
+        requireAlive(command.connection());
+        return topology.declareExchange(vhost(command), command, catalog.cluster());
+    }
+
+    @Override
+    public List<Change> deleteExchange(Command.DeleteExchange command) {
+        return topology.deleteExchange(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> declareQueue(Command.DeclareQueue command) {
+        List<Change> raised = UnlimitedDeliveries.requireKnown(command, catalog.cluster());
+        requireAlive(command.connection());
+        VirtualHost vhost = vhost(command);
+        List<Change> declared = new ArrayList<>();
+        for (Change.QueueDeclared queue :
+                topology.declareQueue(vhost, command, catalog.highestQueueId() + 1, catalog.cluster())) {
+            declared.addAll(locator.place(queue, vhost.policies(), command));
+        }
+        return followedBy(List.copyOf(declared), raised);
+    }
+
+    /** A command that changes nothing does not raise the catalog's version either. */
+    private static List<Change> followedBy(List<Change> changes, List<Change> raised) {
+        return changes.isEmpty() || raised.isEmpty()
+                ? changes
+                : Stream.concat(changes.stream(), raised.stream()).toList();
+    }
+
+    @Override
+    public List<Change> deleteQueue(Command.DeleteQueue command) {
+        return topology.deleteQueue(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> setMemberWeights(Command.SetMemberWeights command) {
+        QueueRecord queue = vhost(command).requireQueue(command.name());
+        Map<String, Integer> weights = MemberWeight.applied(queue, command.weights());
+        return weights.equals(queue.memberWeights()) ? List.of() : List.of(MemberWeight.change(queue, weights));
+    }
+
+    @Override
+    public List<Change> moveQueue(Command.MoveQueue command) {
+        QueueRecord queue = vhost(command).requireQueue(command.name());
+        return catalog.cluster().replicates() ? operations.move(queue, command.to()) : moves.begin(queue, command.to());
+    }
+
+    @Override
+    public List<Change> stepMove(Command.StepMove command) {
+        requireAlive(command.by().operator());
+        QueueRecord queue = vhost(command).queue(command.name());
+        return queue == null ? List.of() : moves.step(queue, command);
+    }
+
+    @Override
+    public List<Change> bind(Command.Bind command) {
+        return topology.bind(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> unbind(Command.Unbind command) {
+        return topology.unbind(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> setWeights(Command.SetWeights command) {
+        return Rings.setWeights(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> restoreRing(Command.RestoreRing command) {
+        return Rings.restore(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> setPolicy(Command.SetPolicy command) {
+        Policy policy = command.policy();
+        GroupSize.requireValid(policy, catalog.cluster());
+        Policy existing = vhost(command).policy(policy.name(), policy.operator());
+        return followedBy(
+                policy.equals(existing) ? List.of() : List.of(new Change.PolicySet(command.vhost(), policy)),
+                UnlimitedDeliveries.requireKnown(command, catalog.cluster()));
+    }
+
+    @Override
+    public List<Change> deletePolicy(Command.DeletePolicy command) {
+        if (vhost(command).policy(command.name(), command.operator()) == null) {
+            throw new AmqpException(
+                    ReplyCode.NOT_FOUND, "no policy '" + command.name() + "' in vhost '" + command.vhost() + "'");
+        }
+        return List.of(new Change.PolicyDeleted(command.vhost(), command.name(), command.operator()));
+    }
+
+    // Replicas.
+
+    @Override
+    public List<Change> deleteLedQueue(Command.DeleteLedQueue command) {
+        QueueRecord queue = vhost(command).queue(command.name());
+        if (queue == null || queue.id() != command.id()) {
+            return List.of();
+        }
+        ReplicaSet set = queue.replicas();
+        if (set == null || set.epoch() != command.epoch()) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "the leader of " + queue + " changed during its deletion: try again");
+        }
+        return new Removal().queue(queue).changes();
+    }
+
+    @Override
+    public List<Change> changeReplicas(Command.ChangeReplicas command) {
+        return new ReplicaPlan(catalog).grant(command.requests()).changes();
+    }
+
+    @Override
+    public List<Change> addReplica(Command.AddReplica command) {
+        return operations.add(vhost(command).requireQueue(command.name()), command.node());
+    }
+
+    @Override
+    public List<Change> removeReplica(Command.RemoveReplica command) {
+        return operations.remove(vhost(command).requireQueue(command.name()), command.node());
+    }
+
+    @Override
+    public List<Change> transferLead(Command.TransferLead command) {
+        return operations.transfer(vhost(command).requireQueue(command.name()), command.node());
+    }
+
+    @Override
+    public List<Change> forceLeader(Command.ForceLeader command) {
+        return operations.force(vhost(command).requireQueue(command.name()), command.node());
+    }
+
+    @Override
+    public List<Change> renewReplicas(Command.RenewReplicas command) {
+        return new ReplicaPlan(catalog)
+                .editAll(draft -> draft.mayHaveLostData(command.node()))
+                .changes();
+    }
+
+    @Override
+    public List<Change> reportRestart(Command.ReportRestart command) {
+        return lifecycle.reportRestart(command);
+    }
+
+    @Override
+    public List<Change> reportReach(Command.ReportReach command) {
+        NodeAvailability now = catalog.cluster().availability();
+        return now.version() != command.version()
+                ? List.of()
+                : new ReplicaPlan(catalog, now.withReach(command.down(), command.cuts()))
+                        .editAll(ReplicaDraft::failOver)
+                        .changes();
+    }
+
+    @Override
+    public List<Change> drainNode(Command.DrainNode command) {
+        NodeAvailability now = catalog.cluster().availability();
+        return now.isDrained(command.node()) == command.isDrained()
+                ? List.of()
+                : new ReplicaPlan(catalog, now.withDrained(command.node(), command.isDrained()))
+                        .editAll(draft -> {})
+                        .changes();
+    }
+
+    // Nodes and connections.
+
+    /** What a node asked for in an earlier incarnation may come late: nobody would ever take it away again. */
+    private void requireAlive(ConnectionId connection) {
+        catalog.cluster().requireMember(connection.node().node());
+        Incarnation alive = catalog.incarnation(connection.node().node());
+        if (alive != null && connection.node().endedBefore(alive)) {
+            throw new AmqpException(
+                    ReplyCode.NOT_ALLOWED,
+                    "connection " + connection + " is closed: its node has restarted as " + alive);
+        }
+    }
+
+    @Override
+    public List<Change> admitMember(Command.AdmitMember command) {
+        ElasticUpgrade.requireAdmissible(command, catalog);
+        DeletionProtection.requireAdmissible(command, catalog);
+        holding.requireAdmissible(command);
+        PlacementTag.requireAdmissible(command, catalog);
+        return lifecycle.admit(command);
+    }
+
+    @Override
+    public List<Change> tagNode(Command.TagNode command) {
+        return catalog.cluster().tag(command.node(), command.tags());
+    }
+
+    @Override
+    public List<Change> forgetMember(Command.ForgetMember command) {
+        List<Change> changes = lifecycle.forget(command.node());
+        return followedBy(changes, holding.replace(changes, command.node()));
+    }
+
+    @Override
+    public List<Change> releaseConnection(Command.ReleaseConnection command) {
+        return lifecycle.release(command.connection());
+    }
+
+    @Override
+    public List<Change> evictConnection(Command.EvictConnection command) {
+        catalog.cluster().requireFounded();
+        return lifecycle.evict(command.connection());
+    }
+
+    @Override
+    public List<Change> evictQueue(Command.EvictQueue command) {
+        QueueRecord queue = vhost(command).queue(command.name());
+        return queue == null || queue.id() != command.id() ? List.of() : lifecycle.evict(queue, command.home());
+    }
+
+    @Override
+    public List<Change> stopNode(Command.StopNode command) {
+        return lifecycle.stop(command.node());
+    }
+
+    @Override
+    public List<Change> releaseNode(Command.ReleaseNode command) {
+        return lifecycle.start(command.node());
+    }
+
+    // Virtual hosts.
+
+    @Override
+    public List<Change> setVhostProtection(Command.SetVhostProtection command) {
+        DeletionProtection.requireSupported(catalog.cluster());
+        return command.isProtected() == vhost(command).isProtected()
+                ? List.of()
+                : List.of(new Change.VhostProtectionSet(command.vhost(), command.isProtected()));
+    }
+
+    @Override
+    public List<Change> setVhostLimits(Command.SetVhostLimits command) {
+        return command.limits().equals(vhost(command).limits())
+                ? List.of()
+                : List.of(new Change.VhostLimitsSet(command.vhost(), command.limits()));
+    }
+
+    @Override
+    public List<Change> createVhost(Command.CreateVhost create) {
+        String name = create.name();
+        if (name.isEmpty()) {
+            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "a virtual host needs a name");
+        }
+        Topology.requireShort("virtual host name", name);
+        VirtualHost existing = catalog.vhost(name);
+        Change.VhostCreated created =
+                new Change.VhostCreated(name, create.description(), create.tags(), create.defaultQueueType());
+        if (existing != null) {
+            return existing.created().equals(created) ? List.of() : List.of(created);
+        }
+        return List.of(
+                created,
+                predeclared(name, VirtualHost.DEFAULT_EXCHANGE, "direct", false),
+                predeclared(name, "amq.direct", "direct", false),
+                predeclared(name, "amq.fanout", "fanout", false),
+                predeclared(name, "amq.topic", "topic", false),
+                predeclared(name, "amq.headers", "headers", false),
+                predeclared(name, "amq.match", "headers", false),
+                predeclared(name, "amq.rabbitmq.trace", "topic", true));
+    }
+
+    private static Change predeclared(String vhost, String name, String type, boolean internal) {
+        return new Change.ExchangeDeclared(
+                vhost, name, type, true, false, internal, FieldTable.EMPTY, Incarnation.UNKNOWN);
+    }
+
+    @Override
+    public List<Change> deleteVhost(Command.DeleteVhost delete) {
+        VirtualHost vhost = catalog.requireVhost(delete.name());
+        DeletionProtection.requireDeletable(vhost);
+        List<Change> changes = new ArrayList<>(Topology.empty(vhost));
+        changes.addAll(catalog.access().forgetVhost(delete.name()));
+        changes.add(new Change.VhostDeleted(delete.name()));
+        return changes;
+    }
+
+    // Users, and what is kept for everybody.
+
+    @Override
+    public List<Change> putUser(Command.PutUser command) {
+        return catalog.access().put(command);
+    }
+
+    @Override
+    public List<Change> deleteUser(Command.DeleteUser command) {
+        return catalog.access().delete(command);
+    }
+
+    @Override
+    public List<Change> setUserLimits(Command.SetUserLimits command) {
+        return catalog.access().limit(command);
+    }
+
+    @Override
+    public List<Change> setPermission(Command.SetPermission command) {
+        vhost(command);
+        return catalog.access().permit(command);
+    }
+
+    @Override
+    public List<Change> clearPermission(Command.ClearPermission command) {
+        vhost(command);
+        return catalog.access().forbid(command);
+    }
+
+    @Override
+    public List<Change> setTopicPermission(Command.SetTopicPermission command) {
+        vhost(command);
+        return catalog.access().permitTopic(command);
+    }
+
+    @Override
+    public List<Change> clearTopicPermissions(Command.ClearTopicPermissions command) {
+        vhost(command);
+        return catalog.access().clearTopics(command);
+    }
+
+    @Override
+    public List<Change> setGlobalParameter(Command.SetGlobalParameter command) {
+        return command.value().equals(catalog.globalParameters().get(command.name()))
+                ? List.of()
+                : List.of(new Change.GlobalParameterSet(command.name(), command.value()));
+    }
+
+    @Override
+    public List<Change> clearGlobalParameter(Command.ClearGlobalParameter command) {
+        return catalog.globalParameters().containsKey(command.name())
+                ? List.of(new Change.GlobalParameterCleared(command.name()))
+                : List.of();
+    }
+}

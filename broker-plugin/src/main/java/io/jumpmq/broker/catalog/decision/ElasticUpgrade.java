@@ -1,0 +1,72 @@
+package io.jumpmq.broker.catalog.decision;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ElasticArguments;
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.Collections;
+
+/**
+ * Keeps elastic queues and older nodes out of one cluster. An older node takes {@code x-elastic} for an unknown argument and declares a
+ * plain queue, so all nodes must decide likewise while it is a member; and it cannot read the policy keys or the members' weights.
+ */
+public final class ElasticUpgrade {
+    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has elastic queues. */
+    private static final int VERSION = 4;
+
+    private ElasticUpgrade() {}
+
+    static boolean isComplete(ClusterRecord cluster) {
+        return cluster.allKnow(VERSION);
+    }
+
+    /**
+     * Checks a command before it enters the cluster's log.
+     *
+     * @throws AmqpException PRECONDITION_FAILED if it needs elastic queues, and a member does not have them
+     */
+    public static void requireProposable(Command command, Catalog catalog) {
+        if (needsElasticQueues(command, catalog) && !isComplete(catalog.cluster())) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "elastic queues are not supported by all nodes of the cluster: finish the upgrade first");
+        }
+    }
+
+    private static boolean needsElasticQueues(Command command, Catalog catalog) {
+        if (command instanceof Command.DeclareQueue declare) {
+            VirtualHost vhost = catalog.vhost(declare.vhost());
+            QueueRecord existing = vhost == null ? null : vhost.queue(declare.name());
+            return existing == null
+                    ? ElasticArguments.asksForIt(declare.arguments())
+                    : ElasticArguments.wouldConvert(declare.arguments(), existing);
+        }
+        return command instanceof Command.SetMemberWeights
+                || (command instanceof Command.SetPolicy set && hasElasticKeys(set.policy()));
+    }
+
+    private static boolean hasElasticKeys(Policy policy) {
+        return !Collections.disjoint(policy.definition().keySet(), ElasticArguments.POLICY_KEYS);
+    }
+
+    /** A node that was alone so far may have elastic queues although its cluster's catalog version is still low. */
+    static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
+        if (command.catalogVersion() < VERSION && catalog.vhosts().stream().anyMatch(ElasticUpgrade::usesThem)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "node '" + command.member().name() + "' runs version "
+                            + command.member().version()
+                            + ", which does not support this cluster's elastic queues: upgrade the node");
+        }
+    }
+
+    private static boolean usesThem(VirtualHost vhost) {
+        return vhost.queues().stream().anyMatch(QueueRecord::isElastic)
+                || vhost.policies().stream().anyMatch(ElasticUpgrade::hasElasticKeys);
+    }
+}

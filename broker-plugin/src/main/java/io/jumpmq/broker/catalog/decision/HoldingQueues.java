@@ -1,0 +1,109 @@
+package io.jumpmq.broker.catalog.decision;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.HoldingNames;
+import io.jumpmq.broker.catalog.QueueArguments;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.replica.QueueSite;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/**
+ * Decides about the quorum queues in which delayed exchanges keep their pending messages. Such a queue comes and goes with its exchange.
+ * Replication treats it like any other; clients, policies and limits do not reach it.
+ */
+final class HoldingQueues {
+
+    private final Catalog catalog;
+    private final QueueLocator locator;
+
+    HoldingQueues(Catalog catalog) {
+        this.catalog = catalog;
+        this.locator = new QueueLocator(catalog);
+    }
+
+    /** The changes that give a delayed exchange its holding queue, unless it has one. */
+    List<Change> declare(VirtualHost vhost, Command.DeclareExchange exchange) {
+        QueueRecord existing = vhost.queue(HoldingNames.nameFor(exchange.name()));
+        if (existing != null && exchange.name().equals(existing.delayedExchange())) {
+            return List.of();
+        } else if (existing != null) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "delayed exchange '" + exchange.name() + "' needs the name of " + existing + ": delete that queue");
+        }
+        Change.QueueDeclared queue = declaration(
+                vhost,
+                exchange.name(),
+                catalog.highestQueueId() + 1,
+                exchange.connection().node());
+        return locator.place(
+                queue,
+                List.of(),
+                new Command.DeclareQueue(
+                        vhost.name(), queue.name(), true, false, false, queue.arguments(), exchange.connection()));
+    }
+
+    private static Change.QueueDeclared declaration(VirtualHost vhost, String exchange, long id, Incarnation home) {
+        FieldTable arguments =
+                FieldTable.of(new TreeMap<>(Map.of(QueueArguments.TYPE, "quorum", HoldingNames.EXCHANGE, exchange)));
+        return new Change.QueueDeclared(
+                vhost.name(), HoldingNames.nameFor(exchange), id, true, false, home, null, arguments);
+    }
+
+    /** Empty holding queues for the exchanges that these changes, which forget a node, would leave without one. */
+    List<Change> replace(List<Change> changes, NodeId forgotten) {
+        Incarnation home = catalog.startedMembers().stream()
+                .filter(node -> !node.equals(forgotten))
+                .map(catalog::incarnation)
+                .filter(Objects::nonNull)
+                .min(Comparator.comparing(
+                        Incarnation::node, catalog.cluster().availability().bestFirst()))
+                .orElse(null);
+        boolean replicates = catalog.cluster().replicates() || NodeLifecycle.beginReplication(changes);
+        List<Change> added = new ArrayList<>();
+        long id = catalog.highestQueueId();
+        for (Change change : changes) {
+            if (home != null && change instanceof Change.QueueDeleted deleted) {
+                VirtualHost vhost = catalog.requireVhost(deleted.vhost());
+                String exchange = vhost.requireQueue(deleted.name()).delayedExchange();
+                if (exchange != null && !changes.contains(new Change.ExchangeDeleted(vhost.name(), exchange))) {
+                    added.add(declaration(vhost, exchange, ++id, home));
+                    if (replicates) {
+                        ReplicaSet set = ReplicaSet.of(new QueueSite(home, id), ReplicaSet.DEFAULT_SIZE);
+                        added.add(new Change.ReplicasChanged(vhost.name(), deleted.name(), set));
+                    }
+                }
+            }
+        }
+        return added;
+    }
+
+    /** An older node would take a holding queue for an ordinary one, and could not route to it. */
+    void requireAdmissible(Command.AdmitMember command) {
+        if (command.catalogVersion() < ClusterRecord.REPLICATION
+                && catalog.vhosts().stream()
+                        .flatMap(vhost -> vhost.queues().stream())
+                        .anyMatch(QueueRecord::isHolding)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "node '" + command.member().name() + "' runs version "
+                            + command.member().version()
+                            + ", which does not support this cluster's delayed exchanges: upgrade the node");
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package io.jumpmq.broker.catalog.decision;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.EffectivePolicy;
+import io.jumpmq.broker.catalog.GroupSize;
+import io.jumpmq.broker.catalog.LocatorArgument;
+import io.jumpmq.broker.catalog.PlacementTag;
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.QueueArguments;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.Replica;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the home of a new queue: the node where it is declared, or the one that is home to the fewest, if its arguments, a policy or that node's settings want that.
+ * What only one connection may use stays with that connection's node. A quorum queue's home is its leader; its followers are chosen here too.
+ */
+final class QueueLocator {
+    private final Catalog catalog;
+
+    QueueLocator(Catalog catalog) {
+        this.catalog = catalog;
+    }
+
+    /** The changes that declare a queue at its home, with its replicas if it gets any. */
+    List<Change> place(Change.QueueDeclared queue, Iterable<Policy> policies, Command.DeclareQueue command) {
+        boolean isQuorum = QueueArguments.isQuorum(queue.arguments());
+        if (isQuorum) {
+            GroupSize.requireValid(queue, catalog.cluster());
+            PlacementTag.requireValid(queue, catalog.cluster());
+        }
+        boolean avoidsNode = isQuorum
+                && !catalog.cluster().availability().isEligible(queue.home().node());
+        EffectivePolicy policy = EffectivePolicy.of(policies, queue);
+        boolean isBalanced = avoidsNode || isBalanced(queue, policy, command.isSpread());
+        Change.QueueDeclared atHome =
+                queue.owner() == null && isBalanced ? queue.at(leastOccupied(queue.home())) : queue;
+        if (!isQuorum || !catalog.cluster().replicates()) {
+            return List.of(atHome);
+        }
+        ReplicaSet replicas = replicas(atHome, policy, GroupSize.initial(queue.arguments(), command.groupSize()));
+        return List.of(atHome, new Change.ReplicasChanged(queue.vhost(), queue.name(), replicas));
+    }
+
+    /**
+     * The leader and its followers, those that are down last. A majority goes to available nodes, so that the queue
+     * works at once. For the rest the zone counts first, since the placement outlasts an outage.
+     */
+    private List<NodeId> nodes(NodeId leader, Zones zones, int size) {
+        Comparator<NodeId> byAvailability = catalog.cluster().availability().bestFirst();
+        List<NodeId> free = new ArrayList<>(catalog.startedMembers());
+        free.remove(leader);
+        int count = Math.min(size, 1 + free.size());
+        List<NodeId> chosen = new ArrayList<>(List.of(leader));
+        while (chosen.size() < count) {
+            Comparator<NodeId> byZone = zones.leastUsedFirst(chosen);
+            Comparator<NodeId> order = chosen.size() < ReplicaDraft.majority(count)
+                    ? byAvailability.thenComparing(byZone)
+                    : byZone.thenComparing(byAvailability);
+            NodeId next = Collections.min(free, order.thenComparingInt(catalog.replicas()::replicasOn));
+            free.remove(next);
+            chosen.add(next);
+        }
+        chosen.subList(1, count).sort(byAvailability);
+        return chosen;
+    }
+
+    /** All replicas are empty, so any of them may count as in sync. */
+    private ReplicaSet replicas(Change.QueueDeclared queue, EffectivePolicy policy, int size) {
+        NodeAvailability availability = catalog.cluster().availability();
+        NodeId leader = queue.home().node();
+        List<NodeId> nodes = nodes(leader, new Zones(catalog.cluster(), queue.arguments(), policy, leader), size);
+        int minimum = ReplicaDraft.majority(nodes.size());
+        int up = 1 + (int) nodes.stream().skip(1).filter(availability::isUp).count();
+        return new ReplicaSet(
+                nodes.stream().map(node -> new Replica(node, queue.id(), 1)).toList(),
+                queue.home(),
+                1,
+                nodes.subList(0, Math.max(minimum, up)),
+                minimum,
+                size,
+                1,
+                Long.MAX_VALUE,
+                0,
+                null,
+                null,
+                false,
+                List.of());
+    }
+
+    private static boolean isBalanced(Change.QueueDeclared queue, EffectivePolicy policy, boolean unlessSaid) {
+        String leader = wanted(queue, policy, LocatorArgument.LEADER);
+        String locator = leader == null ? wanted(queue, policy, LocatorArgument.MASTER) : leader;
+        return locator == null ? unlessSaid : LocatorArgument.BALANCED.contains(locator);
+    }
+
+    private static @Nullable String wanted(Change.QueueDeclared queue, EffectivePolicy policy, String key) {
+        String argument = queue.arguments().text("x-" + key);
+        return argument == null ? policy.text(key) : argument;
+    }
+
+    /** Of several such the one where it is declared, else the first by id: each node finds the same. */
+    private Incarnation leastOccupied(Incarnation here) {
+        return catalog.cluster().members().stream()
+                .map(Member::id)
+                .map(catalog::incarnation)
+                .filter(Objects::nonNull)
+                .min(Comparator.comparing(
+                                Incarnation::node,
+                                catalog.cluster().availability().bestFirst())
+                        .thenComparingInt(node -> catalog.queuesAt(node.node()))
+                        .thenComparing(node -> !node.node().equals(here.node()))
+                        .thenComparing(node -> node.node().value()))
+                .orElse(here);
+    }
+}

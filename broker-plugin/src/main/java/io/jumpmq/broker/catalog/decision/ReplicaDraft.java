@@ -1,0 +1,413 @@
+package io.jumpmq.broker.catalog.decision;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaRequest;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.Replica;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.catalog.replica.ReplicaSet.Candidate;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.stored.Progress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One queue's {@link ReplicaSet} while a decision changes it. Every transition is here, and each keeps these rules:
+ *
+ * <ul>
+ *   <li>Only a replica in sync becomes the leader, and always in a new epoch.
+ *   <li>Only the leader adds a replica to the in-sync set, as long as one in that set can serve.
+ *   <li>A replica in sync whose node restarts becomes a candidate, since its disk may have been set back.
+ *   <li>A slow or unreachable replica leaves that set only while the minimum stays in it.
+ *   <li>A replica that may have lost data leaves it in any case, unless the queue never promised a second copy.
+ *   <li>The minimum is a majority of the replicas, but rises only as far as replicas are in sync.
+ * </ul>
+ *
+ * <p>The one exception is {@link #force}, which an operator asks for.
+ */
+final class ReplicaDraft {
+    private final ReplicaPlan plan;
+    private final NodeAvailability availability;
+    private final QueueRecord queue;
+    private final ReplicaSet before;
+    private final boolean isQuorum;
+    private final List<Replica> replicas;
+    private final List<NodeId> inSync;
+    private final List<Candidate> candidates;
+    private Incarnation leader;
+    private long epoch;
+    private int minimum;
+    private int size;
+    private long seen;
+    private long restartEpoch;
+    private @Nullable NodeId successor;
+    private @Nullable NodeId leaving;
+    private boolean isMove;
+
+    ReplicaDraft(ReplicaPlan plan, QueueRecord queue, ReplicaSet before) {
+        this.plan = plan;
+        this.availability = plan.availability();
+        this.queue = queue;
+        this.before = before;
+        this.isQuorum = queue.settings().quorum();
+        this.replicas = new ArrayList<>(before.replicas());
+        this.inSync = new ArrayList<>(before.inSync());
+        this.candidates = new ArrayList<>(before.candidates());
+        this.leader = before.leader();
+        this.epoch = before.epoch();
+        this.minimum = before.minimum();
+        this.size = before.size();
+        this.seen = before.seen();
+        this.restartEpoch = before.restartEpoch();
+        this.successor = before.successor();
+        this.leaving = before.leaving();
+        this.isMove = before.isMove();
+    }
+
+    static int majority(int replicas) {
+        return replicas / 2 + 1;
+    }
+
+    // What leaders, candidates and the controller ask for.
+
+    void grant(ReplicaRequest request) {
+        NodeId node = request.node();
+        if (!before.hasLeader() && request.kind() != ReplicaRequest.Kind.ELECT) {
+            return;
+        }
+        switch (request.kind()) {
+            case ADD_IN_SYNC -> {
+                // A lost leader would be replaced in the same step, by a replica that no version has shown in sync.
+                if (has(node) && !inSync.contains(node) && reachesMinimum(leader.node())) {
+                    addToSync(node);
+                    dismissCandidates();
+                }
+            }
+            case REMOVE_IN_SYNC -> {
+                dismissCandidates();
+                removeFromSync(node);
+            }
+            case HAND_OVER -> {
+                boolean isWelcome = node.equals(successor) || (isQuorum && availability.isEligible(node));
+                if (inSync.contains(node) && !leads(node) && isWelcome && reachesMinimum(node)) {
+                    lead(node);
+                    seen = request.seen();
+                }
+            }
+            case ELECT -> {
+                if (before.mayElect(node, availability)) {
+                    electFurthest(candidatesUp());
+                }
+            }
+            case NEW_EPOCH -> lead(leader.node());
+            case GROW -> {
+                if (!has(node) && replicas.size() < queue.targetReplicas() && plan.reserveCatchUp(node)) {
+                    add(node);
+                }
+            }
+            case CANCEL_MOVE -> {
+                if (node.equals(successor)) {
+                    cancelHandOver();
+                }
+            }
+        }
+    }
+
+    private void addToSync(NodeId node) {
+        inSync.add(node);
+        dismiss(node);
+    }
+
+    /** Only a leader's request shows that the replicas in sync still run. Until then, the candidates may be needed to replace them. */
+    private void dismissCandidates() {
+        if (inSync.size() >= minimum) {
+            candidates.clear();
+        }
+    }
+
+    private void dismiss(NodeId node) {
+        candidates.removeIf(candidate -> candidate.node().equals(node));
+    }
+
+    private void removeFromSync(NodeId node) {
+        if (!leads(node) && candidates.isEmpty() && inSync.size() > minimum) {
+            inSync.remove(node);
+        }
+    }
+
+    // What happens to nodes.
+
+    /** Other nodes are down or cut off than before. */
+    void failOver() {
+        replaceLostLeader();
+        availability.down().forEach(this::removeFromSync);
+    }
+
+    /**
+     * Replaces a quorum queue's leader if it is down, or if it is cut off from the minimum and another replica is not. The new leader
+     * meets neither condition, so the same cuts never cause a second failover.
+     */
+    private void replaceLostLeader() {
+        NodeId old = leader.node();
+        if (isQuorum && !reachesMinimum(old)) {
+            best(node -> availability.isUp(old) ? reachesMinimum(node) : availability.isUp(node))
+                    .ifPresent(this::lead);
+            removeFromSync(old);
+        }
+    }
+
+    private boolean reachesMinimum(NodeId node) {
+        return availability.reached(node, replicas) >= minimum;
+    }
+
+    /** Rule 10: a restart looks the same whether or not the disk was set back, so it counts as a possible loss of data. */
+    void restarting(NodeId node, Map<Long, Progress> progress, boolean isRestored) {
+        Replica replica = before.replicaOn(node);
+        if (isQuorum && replica != null && (inSync.contains(node) || before.isCandidate(node)) && !isOnlyCopy()) {
+            boolean wasRestored =
+                    candidates.stream().anyMatch(earlier -> earlier.node().equals(node) && earlier.isRestored());
+            mayHaveLostData(node);
+            candidates.add(new Candidate(
+                    node, progress.getOrDefault(replica.storeId(), Progress.NONE), isRestored || wasRestored));
+        }
+    }
+
+    /** Whether the queue never promised a second copy. */
+    private boolean isOnlyCopy() {
+        return minimum == 1 && inSync.size() == 1 && candidates.isEmpty();
+    }
+
+    /**
+     * Rule 10: when no replica in sync is up, a candidate leads without a wait if a majority can be compared that is
+     * not all from backups, or all that are left. That also finds a disk that was set back without a mark.
+     */
+    private void chooseCandidate() {
+        if (candidates.isEmpty() || inSync.stream().anyMatch(availability::isUp)) {
+            return;
+        }
+        List<Candidate> up = candidatesUp();
+        boolean isEnough = up.size() >= Math.max(2, minimum) && !up.stream().allMatch(Candidate::isRestored);
+        if (isEnough || (inSync.isEmpty() && up.size() == candidates.size())) {
+            electFurthest(up);
+        }
+    }
+
+    private List<Candidate> candidatesUp() {
+        return candidates.stream()
+                .filter(candidate -> availability.isUp(candidate.node()))
+                .toList();
+    }
+
+    /** The candidate that has got furthest has every safe record if any of those compared has. */
+    private void electFurthest(List<Candidate> compared) {
+        Comparator<Candidate> furthestFirst =
+                Comparator.comparing(Candidate::progress).reversed().thenComparing(Candidate::node, bestLeaderFirst());
+        NodeId furthest = Collections.min(compared, furthestFirst).node();
+        addToSync(furthest);
+        lead(furthest);
+    }
+
+    void restarted(NodeId node) {
+        if (leads(node) && inSync.contains(node)) {
+            lead(node);
+            if (inSync.size() == 1 && candidates.isEmpty()) {
+                restartEpoch = epoch;
+            }
+        } else if (!isQuorum) {
+            mayHaveLostData(node); // Its transient messages.
+        }
+        failOver();
+    }
+
+    void mayHaveLostData(NodeId node) {
+        replicas.replaceAll(replica ->
+                replica.node().equals(node) ? new Replica(node, replica.storeId(), replica.generation() + 1) : replica);
+        if (!isOnlyCopy()) {
+            inSync.remove(node);
+        }
+        dismiss(node);
+    }
+
+    /** Drops the replica of a node that has left the cluster; the queue has another. */
+    void forgotten(NodeId node) {
+        drop(node);
+        if (!leads(node) || !inSync.isEmpty()) {
+            return;
+        }
+        NodeId remaining = replicas.get(0).node();
+        if (isQuorum) {
+            lead(remaining); // In name only, for it is not in sync.
+        } else {
+            force(remaining); // A classic queue keeps what its move has copied.
+        }
+    }
+
+    // What operators ask for; ReplicaOperations has checked it.
+
+    void add(NodeId node) {
+        replicas.add(new Replica(node, plan.newStoreId(), 1));
+    }
+
+    void grow(NodeId node) {
+        add(node);
+        size = Math.max(size, staying());
+    }
+
+    void shrink(NodeId node) {
+        if (leads(node) && inSync.contains(node)) {
+            leaving = node;
+        } else {
+            forgotten(node);
+        }
+        size = Math.min(size, staying());
+    }
+
+    void transfer(NodeId node) {
+        successor = node;
+    }
+
+    void move(NodeId node) {
+        add(node);
+        successor = node;
+        leaving = leader.node();
+        isMove = true;
+    }
+
+    /** The queue stays as it was before a move or a transfer was asked for. */
+    void cancelHandOver() {
+        NodeId target = successor;
+        if (isMove && target != null && canSpare(target)) {
+            drop(target);
+        }
+        successor = null;
+        leaving = null;
+        isMove = false;
+    }
+
+    void force(NodeId node) {
+        candidates.clear();
+        inSync.clear();
+        inSync.add(node);
+        minimum = 1;
+        lead(node);
+        successor = null;
+        leaving = null;
+        isMove = false;
+    }
+
+    // What follows from any change.
+
+    /** The new set; it has the old version if nothing has changed. */
+    ReplicaSet finish() {
+        chooseCandidate();
+        if (!inSync.contains(leader.node())) {
+            best(node -> true).ifPresent(this::lead);
+        }
+        replaceLostLeader(); // A lost leader's last request may commit after the report of its loss.
+        continueHandOver();
+        int wanted = isQuorum ? majority(staying()) : 1;
+        minimum = Math.min(wanted, Math.max(minimum, inSync.size()));
+        ReplicaSet same = build(before.version());
+        return same.equals(before) ? before : build(before.version() + 1);
+    }
+
+    private void continueHandOver() {
+        NodeId next = successor;
+        if (next != null && (leads(next) || (!isMove && !canTakeOver(next)))) {
+            successor = null;
+            isMove = false;
+        }
+        NodeId left = leaving;
+        if (left != null && !isMove && !leads(left) && canSpare(left)) {
+            drop(left);
+        }
+        if (successor == null && isQuorum && (leader.node().equals(leaving) || availability.isDrained(leader.node()))) {
+            successor = best(node -> canTakeOver(node) && !node.equals(leaving)).orElse(null);
+        }
+    }
+
+    private boolean canTakeOver(NodeId node) {
+        return inSync.contains(node) && availability.isEligible(node) && reachesMinimum(node);
+    }
+
+    private ReplicaSet build(long version) {
+        return new ReplicaSet(
+                replicas,
+                leader,
+                epoch,
+                inSync,
+                minimum,
+                size,
+                version,
+                seen,
+                restartEpoch,
+                successor,
+                leaving,
+                isMove,
+                candidates);
+    }
+
+    /** The follower in sync that is the best leader, of those that qualify. */
+    private Optional<NodeId> best(Predicate<NodeId> qualifies) {
+        return inSync.stream()
+                .filter(node -> !leads(node) && qualifies.test(node))
+                .min(bestLeaderFirst());
+    }
+
+    private Comparator<NodeId> bestLeaderFirst() {
+        return Comparator.<NodeId, Boolean>comparing(node -> !reachesMinimum(node))
+                .thenComparing(availability.bestFirst())
+                .thenComparing(node -> node.equals(leaving))
+                .thenComparing(node -> !node.equals(successor))
+                .thenComparingInt(plan::leads)
+                .thenComparing(NodeAvailability.BY_ID);
+    }
+
+    private void lead(NodeId node) {
+        leader = plan.incarnation(node);
+        epoch = before.epoch() + 1;
+        seen = Long.MAX_VALUE;
+    }
+
+    private void drop(NodeId node) {
+        replicas.removeIf(replica -> replica.node().equals(node));
+        inSync.remove(node);
+        dismiss(node);
+        if (node.equals(successor)) {
+            successor = null;
+            leaving = isMove ? null : leaving;
+            isMove = false;
+        } else if (node.equals(leaving)) {
+            leaving = null;
+            isMove = false;
+        }
+    }
+
+    /** Whether enough replicas stay in sync if this one is dropped. */
+    private boolean canSpare(NodeId node) {
+        if (candidates.stream().anyMatch(candidate -> candidate.node().equals(node))) {
+            return false;
+        }
+        return !inSync.contains(node) || inSync.size() > Math.min(minimum, majority(replicas.size() - 1));
+    }
+
+    /** The number of replicas once the leaving one is dropped. */
+    private int staying() {
+        return replicas.size() - (leaving == null ? 0 : 1);
+    }
+
+    private boolean has(NodeId node) {
+        return before.replicaOn(node) != null;
+    }
+
+    private boolean leads(NodeId node) {
+        return leader.node().equals(node);
+    }
+}

@@ -1,0 +1,53 @@
+package io.jumpmq.broker.catalog.decision;
+
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.QueueArguments;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps negative delivery limits out of a cluster until all its nodes know them. An older node refuses such a declaration, so all
+ * nodes must decide likewise; and it cannot even read such a policy, so that must not be proposed.
+ */
+public final class UnlimitedDeliveries {
+    /** The first {@linkplain ClusterRecord#version catalog version} that has them. */
+    private static final int VERSION = 3;
+
+    private UnlimitedDeliveries() {}
+
+    /**
+     * Checks a command.
+     *
+     * @return the changes that must precede it: a cluster that no second node has joined yet has not raised its version
+     * @throws AmqpException PRECONDITION_FAILED when it has a negative delivery limit that a node of the cluster would not understand
+     */
+    public static List<Change> requireKnown(Command command, ClusterRecord cluster) {
+        if (cluster.founded() == null
+                || cluster.version() >= VERSION
+                || !(limitOf(command) instanceof Number limit)
+                || limit.longValue() >= 0) {
+            return List.of();
+        }
+        if (cluster.members().stream().allMatch(member -> cluster.versionOf(member.id()) >= VERSION)) {
+            return List.of(new Change.CatalogVersionRaised(VERSION));
+        }
+        throw new AmqpException(
+                ReplyCode.PRECONDITION_FAILED,
+                "a delivery limit of " + limit
+                        + " is not supported by all nodes of the cluster: finish the upgrade first");
+    }
+
+    private static @Nullable Object limitOf(Command command) {
+        if (command instanceof Command.DeclareQueue declare) {
+            return declare.arguments().get(QueueArguments.DELIVERY_LIMIT);
+        }
+        return command instanceof Command.SetPolicy set
+                ? set.policy().definition().get(Policy.DELIVERY_LIMIT)
+                : null;
+    }
+}

@@ -1,0 +1,92 @@
+package io.jumpmq.broker.catalog.log;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
+import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The argument {@code x-await} of declarations and bindings: whether the answer waits for this node alone, {@code self}, or for {@code all}
+ * that are alive. It is about the answer, so that nothing of it is kept.
+ */
+final class AwaitArgument {
+    private static final String NAME = "x-await";
+
+    /** What the answer to a change waits for. */
+    enum Scope {
+        /** This node. */
+        SELF,
+        /** The other reachable nodes too, but only briefly: a node that is late does not fail the request. */
+        PROPAGATION,
+        /** All reachable nodes: the request fails if one of them is late. */
+        ALL
+    }
+
+    private final List<Command> commands = new ArrayList<>();
+    private Scope scope;
+
+    /**
+     * Reads it and takes it away.
+     *
+     * @param scope what counts where it is not given
+     * @throws AmqpException when it says something else
+     */
+    AwaitArgument(List<Command> commands, Scope scope) {
+        this.scope = scope;
+        commands.forEach(command -> this.commands.add(without(command)));
+    }
+
+    /** Whether a command has it. */
+    static boolean isGiven(Command command) {
+        return arguments(command).has(NAME);
+    }
+
+    private static FieldTable arguments(Command command) {
+        if (command instanceof Command.DeclareQueue declare) {
+            return declare.arguments();
+        } else if (command instanceof Command.DeclareExchange declare) {
+            return declare.arguments();
+        } else if (command instanceof Command.Bind bind) {
+            return bind.arguments();
+        }
+        return command instanceof Command.Unbind unbind ? unbind.arguments() : FieldTable.EMPTY;
+    }
+
+    /** The commands as the catalog gets them. */
+    List<Command> commands() {
+        return commands;
+    }
+
+    Scope scope() {
+        return scope;
+    }
+
+    private Command without(Command command) {
+        if (!isGiven(command)) {
+            return command;
+        }
+        FieldTable rest = read(arguments(command));
+        if (command instanceof Command.DeclareQueue declare) {
+            return declare.with(rest);
+        } else if (command instanceof Command.DeclareExchange declare) {
+            return declare.with(rest);
+        } else if (command instanceof Command.Bind bind) {
+            return bind.with(rest);
+        }
+        return command instanceof Command.Unbind unbind ? unbind.with(rest) : command;
+    }
+
+    private FieldTable read(FieldTable arguments) {
+        Object value = arguments.get(NAME);
+        String wanted = value instanceof LongString text ? text.toString() : "";
+        if (!wanted.equals("all") && !wanted.equals("self")) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED, "invalid arg '" + NAME + "': it is 'all' or 'self', not " + value);
+        }
+        scope = wanted.equals("all") ? Scope.ALL : Scope.SELF;
+        return arguments.without(NAME);
+    }
+}

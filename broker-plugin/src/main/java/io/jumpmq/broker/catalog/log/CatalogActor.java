@@ -1,0 +1,429 @@
+package io.jumpmq.broker.catalog.log;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogObserver;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ElasticArguments;
+import io.jumpmq.broker.catalog.InapplicableException;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.decision.Decisions;
+import io.jumpmq.broker.catalog.log.AwaitArgument.Scope;
+import io.jumpmq.broker.catalog.replica.QueueMove;
+import io.jumpmq.broker.catalog.replica.QueueSite;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.plugin.ExchangeType;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Runs the catalog on its own loop and takes commands from any other. Each command goes through the log, which calls back to
+ * have it decided and applied.
+ */
+public final class CatalogActor implements CatalogLog.Machine {
+    /** How much of a command is told. */
+    private static final int SHOWN = 500;
+
+    private final Loop loop;
+    private final Incarnation node;
+    private final Iterable<ExchangeType> types;
+    private final Catalog catalog;
+    private final CatalogLog log;
+    private final Receiver<Request> propose = this::onRequest;
+    private final Receiver<Sequence> proposeEach = this::onSequence;
+
+    /** Whether all live nodes are waited for where nobody says otherwise. */
+    private volatile boolean awaitsAll;
+
+    /** Whether queues go where the fewest are, if nobody says where. */
+    private volatile boolean spreadsQueues;
+
+    private volatile int groupSize = ReplicaSet.DEFAULT_SIZE;
+
+    /** Changes are being made; when it stays so, the catalog is half changed, and nothing may build on it. */
+    private boolean applying;
+
+    public CatalogActor(
+            Loop loop, Incarnation node, Iterable<ExchangeType> types, CatalogObserver observer, CatalogLog log) {
+        this.loop = loop;
+        this.node = node;
+        this.types = types;
+        this.catalog = new Catalog(types, observer);
+        this.log = log;
+        log.attach(this);
+    }
+
+    /** Sets whether users' commands are answered only when all live nodes have applied them, unless {@code x-await} is given. */
+    public void awaitAll(boolean all) {
+        awaitsAll = all;
+    }
+
+    /** Sets whether new queues go to the node with the fewest, unless an argument or a policy places them. */
+    public void spreadQueues(boolean spread) {
+        spreadsQueues = spread;
+    }
+
+    /** Sets how many replicas a quorum queue gets that is declared on this node, unless an argument gives a number. */
+    public void replicateQueues(int size) {
+        groupSize = Math.min(size, ClusterRecord.MAX_MEMBERS);
+    }
+
+    /** Whether this node is cut off from its cluster, so that bindings may exist which it does not know. Any thread. */
+    public boolean isCutOff() {
+        return log.isCutOff();
+    }
+
+    /** The loop that changes the catalog, and does nothing else. */
+    public Loop loop() {
+        return loop;
+    }
+
+    @Override
+    public Catalog catalog() {
+        return catalog;
+    }
+
+    /**
+     * Makes the catalog again from what was recorded. On its loop, before anything else.
+     *
+     * @throws RecoveryException when a change makes no sense
+     */
+    public void recover(List<Change> changes, long highestQueue) {
+        try {
+            catalog.applyAll(changes.stream().map(this::adopted).toList());
+        } catch (InapplicableException e) {
+            throw new RecoveryException(e.index() + 1, e);
+        }
+        catalog.reserveQueueIds(highestQueue);
+    }
+
+    /** Queues of records from before nodes had identities are this one's: there was no other. */
+    private Change adopted(Change change) {
+        if (change instanceof Change.QueuePlaced placed && placed.home().node().equals(Incarnation.UNKNOWN)) {
+            return new Change.QueuePlaced(
+                    placed.vhost(),
+                    placed.name(),
+                    new QueueSite(node, placed.home().id()),
+                    null);
+        }
+        return change instanceof Change.QueueDeclared queue
+                        && queue.isRecoverable()
+                        && queue.home().equals(Incarnation.UNKNOWN)
+                ? queue.at(node)
+                : change;
+    }
+
+    /**
+     * Carries out commands of which nothing need be recorded: a snapshot follows. On its loop, at the start.
+     *
+     * @throws AmqpException when one is refused
+     */
+    public void prepare(List<Command> commands) {
+        commands.forEach(command -> catalog.applyAll(Decisions.decide(catalog, command)));
+    }
+
+    @Override
+    public List<Change> snapshot() {
+        List<Change> all = new ArrayList<>(catalog.snapshot());
+        all.addAll(catalog.ringHistories());
+        return all;
+    }
+
+    // What is asked.
+
+    private record Request(List<Command> commands, String user, boolean awaited, Consumer<CatalogLog.Outcome> answer) {
+        void tell(CatalogLog.Outcome outcome) {
+            answer.accept(outcome);
+        }
+    }
+
+    private record Sequence(
+            List<Command> commands, String user, boolean awaited, Consumer<List<CatalogLog.Outcome>> answer) {
+        Request first() {
+            return new Request(commands.subList(0, 1), user, awaited, outcome -> answer.accept(List.of(outcome)));
+        }
+    }
+
+    /**
+     * Decides and applies a command; {@code answer} is then received on {@code from}.
+     *
+     * @param user empty: the broker itself
+     * @param awaited whether the answer waits until durable changes are on disk
+     */
+    public void submit(Loop from, Command command, String user, boolean awaited, Receiver<CatalogLog.Outcome> answer) {
+        submitAll(from, List.of(command), user, awaited, answer);
+    }
+
+    /** As {@link #submit}, for commands that take effect together or not at all. */
+    public void submitAll(
+            Loop from, List<Command> commands, String user, boolean awaited, Receiver<CatalogLog.Outcome> answer) {
+        from.send(loop, propose, new Request(commands, user, awaited, outcome -> from.submit(answer, outcome)));
+    }
+
+    /**
+     * As {@link #submit}, for commands in order, up to the first that fails: see {@link CatalogLog#proposeEach}.
+     *
+     * @param answer the outcomes of the first commands, at least one; the others were not run
+     */
+    public void submitEach(
+            Loop from,
+            List<Command> commands,
+            String user,
+            boolean awaited,
+            Receiver<List<CatalogLog.Outcome>> answer) {
+        from.send(loop, proposeEach, new Sequence(commands, user, awaited, outcomes -> from.submit(answer, outcomes)));
+    }
+
+    /** Reports that this node has done its part in a queue's move. */
+    public void stepMove(Loop from, QueueRecord queue, QueueMove.Step step, Receiver<CatalogLog.Outcome> answer) {
+        submit(
+                from,
+                new Command.StepMove(queue.vhost(), queue.name(), queue.site().id(), step, node),
+                "",
+                true,
+                answer);
+    }
+
+    /** Deletes the transient queues and exchanges of this node's earlier incarnations; completes when that is durable. */
+    public CompletableFuture<List<Change>> releaseEarlierIncarnations() {
+        return administer(List.of(new Command.ReleaseNode(node)));
+    }
+
+    /** As {@link #administer(List, String)}, for the broker itself. */
+    public CompletableFuture<List<Change>> administer(List<Command> commands) {
+        return administer(commands, "");
+    }
+
+    /**
+     * Runs an operator's commands: all of them, or none. Any thread.
+     *
+     * @return completed when the changes are durable; exceptionally with a {@link RefusedCommandException} when a command is
+     *     refused, with an {@link AmqpException} when they cannot be recorded
+     */
+    public CompletableFuture<List<Change>> administer(List<Command> commands, String user) {
+        CompletableFuture<List<Change>> done = new CompletableFuture<>();
+        Receiver<CatalogLog.Outcome> answer = outcome -> {
+            AmqpException failure = outcome.failure();
+            if (outcome instanceof CatalogLog.Outcome.Refused refused && refused.index() >= 0) {
+                done.completeExceptionally(new RefusedCommandException(refused.index(), refused.reason()));
+            } else if (failure != null) {
+                done.completeExceptionally(failure);
+            } else {
+                done.complete(outcome.changes());
+            }
+        };
+        loop.submit(propose, new Request(commands, user, true, outcome -> loop.submit(answer, outcome)));
+        return done;
+    }
+
+    /** Reads what only the catalog's loop may see. Any thread. */
+    public <R> CompletableFuture<R> look(Function<Catalog, R> question) {
+        CompletableFuture<R> done = new CompletableFuture<>();
+        loop.submit(
+                (Function<Catalog, R> asked) -> {
+                    try {
+                        done.complete(asked.apply(catalog));
+                    } catch (RuntimeException | Error e) {
+                        done.completeExceptionally(e);
+                    }
+                },
+                question);
+        return done;
+    }
+
+    /** As {@link #look(Function)}, with the answer received on {@code from}. */
+    public <R> void look(Loop from, Function<Catalog, R> question, Receiver<R> answer) {
+        from.send(loop, (Function<Catalog, R> asked) -> loop.send(from, answer, asked.apply(catalog)), question);
+    }
+
+    /** What is answered when all nodes have it goes by itself: if they have not, what comes after it must not be done. */
+    private void onSequence(Sequence asked) {
+        int count = 0;
+        while (count < asked.commands.size() && !AwaitArgument.isGiven(asked.commands.get(count))) {
+            count++;
+        }
+        // Also with no-wait: a later answer on the same connection tells the client that the change is made.
+        Scope scope = isAwaitedByAll(asked.user, asked.awaited) ? Scope.ALL : Scope.PROPAGATION;
+        if (count <= 1 || scope == Scope.ALL) {
+            propose(asked.first(), scope);
+            return;
+        }
+        List<Command> commands = asked.commands.subList(0, count);
+        carryOut(
+                commands,
+                asked.first(),
+                () -> log.proposeEach(
+                        batch(commands, asked.user, asked.awaited),
+                        afterApplying(outcomes -> onSequenceAnswered(asked, outcomes))));
+    }
+
+    /** The whole sequence shares one wait for the other nodes, so pipelining is kept. */
+    private void onSequenceAnswered(Sequence asked, List<CatalogLog.Outcome> outcomes) {
+        Runnable answer = () -> asked.answer.accept(outcomes);
+        if (outcomes.get(0).failure() == null) {
+            log.awaitPropagation(answer);
+        } else {
+            answer.run();
+        }
+    }
+
+    private CatalogLog.Batch batch(List<Command> commands, String user, boolean awaited) {
+        List<Command> placed = new ArrayList<>(commands);
+        placed.replaceAll(command -> command instanceof Command.DeclareQueue queue
+                ? withDefaults(ElasticArguments.typed(queue, catalog))
+                : command);
+        return new CatalogLog.Batch(placed, user, awaited, loop.wallMillis());
+    }
+
+    /** This node's settings travel with the command, so that all nodes decide alike. */
+    private Command withDefaults(Command.DeclareQueue queue) {
+        Command.DeclareQueue sized = catalog.cluster().replicates() ? queue.withGroupSize(groupSize) : queue;
+        return spreadsQueues ? sized.spread() : sized;
+    }
+
+    private boolean isAwaitedByAll(String user, boolean awaited) {
+        return awaitsAll && awaited && !user.isEmpty();
+    }
+
+    private void onRequest(Request request) {
+        if (isAwaitedByAll(request.user, request.awaited)) {
+            propose(request, Scope.ALL);
+        } else {
+            propose(request, request.awaited ? Scope.PROPAGATION : Scope.SELF);
+        }
+    }
+
+    private void propose(Request request, Scope byDefault) {
+        carryOut(request.commands, request, () -> {
+            AwaitArgument await = new AwaitArgument(request.commands, byDefault);
+            log.propose(
+                    batch(await.commands(), request.user, request.awaited),
+                    afterApplying(outcome -> onAnsweredHere(request, await.scope(), outcome)));
+        });
+    }
+
+    /**
+     * What goes wrong while something is decided has touched nothing, and is answered. After that, nothing may go wrong.
+     *
+     * @param request who is told
+     */
+    private void carryOut(List<Command> asked, Request request, Runnable proposal) {
+        try {
+            proposal.run();
+        } catch (AmqpException e) {
+            request.tell(new CatalogLog.Outcome.Refused(0, e));
+        } catch (RuntimeException | Error e) {
+            request.tell(new CatalogLog.Outcome.Failed(String.valueOf(e.getMessage())));
+            String commands = shown(asked);
+            if (applying) {
+                throw new IllegalStateException(
+                        "A catalog change was applied in part and not recorded: " + commands, e);
+            }
+            loop.survived(new IllegalStateException("Failed to evaluate commands " + commands, e));
+        }
+    }
+
+    /** This node has decided the request; a change may still have to reach the other nodes. */
+    private void onAnsweredHere(Request request, Scope scope, CatalogLog.Outcome outcome) {
+        switch (outcome.failure() == null ? scope : Scope.SELF) {
+            case SELF -> request.tell(outcome);
+            case PROPAGATION -> log.awaitPropagation(() -> request.tell(outcome));
+            case ALL ->
+                log.awaitOthers(behind ->
+                        request.tell(behind.isEmpty() ? outcome : new CatalogLog.Outcome.NotEverywhere(behind)));
+        }
+    }
+
+    /**
+     * Takes the log's answer to a proposal of this turn, from any thread. It holds the answer until the other loops have been handed
+     * what the change means for them, so that a client that reads it finds the effect everywhere.
+     */
+    private <T> Consumer<T> afterApplying(Consumer<T> then) {
+        AtomicReference<Runnable> answer = new AtomicReference<>();
+        AtomicInteger awaited = new AtomicInteger(2); // The answer and the end of this turn, in any order.
+        Runnable arrive = () -> {
+            if (awaited.decrementAndGet() == 0) {
+                log.afterApplying(loop, Objects.requireNonNull(answer.get()));
+            }
+        };
+        loop.atTurnEnd(arrive);
+        return given -> {
+            answer.set(() -> then.accept(given));
+            arrive.run();
+        };
+    }
+
+    private static String shown(Object commands) {
+        String text = commands.toString();
+        return text.length() > SHOWN ? text.substring(0, SHOWN) + "…" : text;
+    }
+
+    // What the log asks.
+
+    @Override
+    public void schedule(Runnable action, long delayMillis) {
+        loop.schedule(action, delayMillis);
+    }
+
+    @Override
+    public CatalogLog.Decision decide(CatalogLog.Batch batch) {
+        if (applying) {
+            throw new RefusedCommandException(0, new AmqpException(ReplyCode.INTERNAL_ERROR, "INTERNAL_ERROR"));
+        }
+        List<Command> commands = batch.commands();
+        List<Change> changes = commands.size() == 1 ? decide(catalog, commands, 0) : rehearse(commands);
+        List<Change> noted = Rings.noted(changes, catalog, batch.atMillis(), batch.user());
+        boolean durable = batch.awaited() && (commands.size() > 1 || isAnyDurable(changes));
+        return new CatalogLog.Decision(changes, noted, durable);
+    }
+
+    private boolean isAnyDurable(List<Change> changes) {
+        for (Change change : changes) {
+            if (catalog.isDurable(change)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static List<Change> decide(Catalog by, List<Command> commands, int index) {
+        try {
+            return Decisions.decide(by, commands.get(index));
+        } catch (AmqpException e) {
+            throw new RefusedCommandException(index, e);
+        }
+    }
+
+    /** What several commands come to, tried on a copy: each may build on the one before, and any may be refused. */
+    private List<Change> rehearse(List<Command> commands) {
+        Catalog copy = new Catalog(types, CatalogObserver.NONE);
+        catalog.snapshot().forEach(copy::apply);
+        List<Change> all = new ArrayList<>();
+        for (int i = 0; i < commands.size(); i++) {
+            List<Change> changes = decide(copy, commands, i);
+            changes.forEach(copy::apply);
+            all.addAll(changes);
+        }
+        return all;
+    }
+
+    @Override
+    public void apply(List<Change> changes) {
+        applying = true;
+        catalog.applyAll(changes);
+        applying = false;
+    }
+}

@@ -1,0 +1,244 @@
+package io.jumpmq.broker.catalog.log;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogObserver;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.security.UserLimits;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes that make one catalog another one. What both have is not touched: its queues keep their messages, their consumers and
+ * their places. The order of bindings comes out the same, too, for later decisions follow it.
+ */
+public final class CatalogDifference {
+    /** By its bytes: equal ones are one and the same change. */
+    private final Map<ByteBuffer, Change> now = new LinkedHashMap<>();
+
+    private final Map<ByteBuffer, Change> then = new LinkedHashMap<>();
+    private final Set<List<Object>> keysNow = new HashSet<>();
+    private final Set<List<Object>> keysThen = new HashSet<>();
+
+    /** Exchanges and queues that go, or are replaced by others of their names. */
+    private final Set<List<Object>> replaced = new HashSet<>();
+
+    private final Set<Change> keptBindings = new HashSet<>();
+
+    /** Exchanges whose bindings differ, so that their rings have to be put right after that. */
+    private final Set<List<Object>> rebound = new HashSet<>();
+
+    /**
+     * The changes that turn a catalog into another one. What both have is not touched.
+     *
+     * @param other the changes that lead to it, such as a {@linkplain Catalog#snapshot snapshot}
+     * @throws InapplicableException when they lead nowhere
+     */
+    public static List<Change> between(Catalog catalog, List<Change> other) {
+        Catalog wanted = new Catalog(catalog.exchangeTypes(), CatalogObserver.NONE);
+        other.forEach(wanted::apply);
+        List<Change> then = new ArrayList<>(wanted.snapshot());
+        other.stream().filter(Change.RingNoted.class::isInstance).forEach(then::add);
+        return new CatalogDifference(catalog.snapshot(), then).changes();
+    }
+
+    /**
+     * Between two snapshots.
+     *
+     * @param now how things stand
+     * @param then how they are to be
+     */
+    private CatalogDifference(List<Change> now, List<Change> then) {
+        now.forEach(change -> this.now.put(ByteBuffer.wrap(ChangeCodec.encode(change)), change));
+        then.forEach(change -> this.then.put(ByteBuffer.wrap(ChangeCodec.encode(change)), change));
+        now.forEach(change -> keysNow.add(key(change)));
+        then.forEach(change -> keysThen.add(key(change)));
+        this.now.forEach((bytes, change) -> {
+            if (isReplacedAsAWhole(change) && !this.then.containsKey(bytes)) {
+                replaced.add(key(change));
+            }
+        });
+        keepBindings();
+    }
+
+    /** The changes, in an order in which they can be made. */
+    List<Change> changes() {
+        List<Change> changes = new ArrayList<>();
+        List<Map.Entry<ByteBuffer, Change>> lastFirst = new ArrayList<>(now.entrySet());
+        Collections.reverse(lastFirst);
+        for (Map.Entry<ByteBuffer, Change> one : lastFirst) {
+            Change undone = isGone(one.getKey(), one.getValue()) ? undo(one.getValue()) : null;
+            if (undone != null) {
+                changes.add(undone);
+            }
+        }
+        then.forEach((bytes, change) -> {
+            if (isNew(bytes, change)) {
+                changes.add(change);
+            }
+        });
+        return changes;
+    }
+
+    private boolean isGone(ByteBuffer bytes, Change change) {
+        if (change instanceof Change.BindingAdded) {
+            return !keptBindings.contains(change);
+        }
+        return !then.containsKey(bytes) && (isReplacedAsAWhole(change) || !keysThen.contains(key(change)));
+    }
+
+    private boolean isNew(ByteBuffer bytes, Change change) {
+        if (change instanceof Change.BindingAdded) {
+            return !keptBindings.contains(change);
+        } else if (change instanceof Change.RingRestored ring) {
+            return !now.containsKey(bytes) || rebound.contains(exchange(ring.vhost(), ring.exchange()));
+        } else if (change instanceof Change.RingNoted note) {
+            return !keysNow.contains(exchange(note.vhost(), note.exchange()));
+        }
+        return !now.containsKey(bytes);
+    }
+
+    private static boolean isReplacedAsAWhole(Change change) {
+        return change instanceof Change.ExchangeDeclared || change instanceof Change.QueueDeclared;
+    }
+
+    // Bindings.
+
+    /** Of each exchange as many as can stay in their order, and be followed by the others. */
+    private void keepBindings() {
+        Map<List<Object>, List<Change.BindingAdded>> before = bySource(now);
+        Map<List<Object>, List<Change.BindingAdded>> after = bySource(then);
+        before.forEach((source, bindings) -> {
+            List<Change.BindingAdded> wanted = after.getOrDefault(source, List.of());
+            int kept = keep(bindings, wanted);
+            if (kept < bindings.size() || kept < wanted.size()) {
+                rebound.add(source);
+            }
+        });
+        after.keySet().stream().filter(source -> !before.containsKey(source)).forEach(rebound::add);
+    }
+
+    private int keep(List<Change.BindingAdded> bindings, List<Change.BindingAdded> wanted) {
+        Iterator<Change.BindingAdded> there = bindings.iterator();
+        int kept = 0;
+        for (Change.BindingAdded next : wanted) {
+            boolean found = false;
+            while (!found && there.hasNext()) {
+                found = there.next().equals(next) && !hasReplacedEnd(next);
+            }
+            if (!found) {
+                return kept;
+            }
+            keptBindings.add(next);
+            kept++;
+        }
+        return kept;
+    }
+
+    private boolean hasReplacedEnd(Change.BindingAdded binding) {
+        return replaced.contains(exchange(binding.vhost(), binding.source()))
+                || replaced.contains(destination(binding.vhost(), binding.kind(), binding.destination()));
+    }
+
+    private static Map<List<Object>, List<Change.BindingAdded>> bySource(Map<ByteBuffer, Change> changes) {
+        Map<List<Object>, List<Change.BindingAdded>> bySource = new HashMap<>();
+        for (Change change : changes.values()) {
+            if (change instanceof Change.BindingAdded added) {
+                bySource.computeIfAbsent(exchange(added.vhost(), added.source()), unused -> new ArrayList<>())
+                        .add(added);
+            }
+        }
+        return bySource;
+    }
+
+    // What changes are about.
+
+    private static List<Object> exchange(String vhost, String name) {
+        return destination(vhost, DestinationKind.EXCHANGE, name);
+    }
+
+    private static List<Object> destination(String vhost, DestinationKind kind, String name) {
+        return List.of(kind, vhost, name);
+    }
+
+    /** What a change of a snapshot is about: of two with the same, the later one counts. */
+    private static List<Object> key(Change change) {
+        if (change instanceof Change.ExchangeDeclared one) {
+            return exchange(one.vhost(), one.name());
+        } else if (change instanceof Change.QueueDeclared one) {
+            return destination(one.vhost(), DestinationKind.QUEUE, one.name());
+        } else if (change instanceof Change.Placement one) {
+            return List.of("place", one.vhost(), one.name());
+        } else if (change instanceof Change.MemberWeightsSet one) {
+            return List.of("member weights", one.id());
+        } else if (change instanceof Change.UserPut one) {
+            return List.of("user", one.name());
+        } else if (change instanceof Change.PermissionSet one) {
+            return List.of("permission", one.vhost(), one.user());
+        } else if (change instanceof Change.TopicPermissionSet one) {
+            return List.of("topic permission", one.vhost(), one.user(), one.exchange());
+        } else if (change instanceof Change.UserLimitsSet one) {
+            return List.of("user limits", one.user());
+        } else if (change instanceof Change.VhostCreated one) {
+            return List.of("vhost", one.name());
+        } else if (change instanceof Change.VhostProtectionSet one) {
+            return List.of("vhost protection", one.vhost());
+        } else if (change instanceof Change.PolicySet one) {
+            return List.of(
+                    "policy", one.vhost(), one.policy().name(), one.policy().operator());
+        } else if (change instanceof Change.GlobalParameterSet one) {
+            return List.of("parameter", one.name());
+        } else if (change instanceof Change.MemberPut one) {
+            return List.of("member", one.member().id());
+        } else if (change instanceof Change.ConnectionEvicted one) {
+            return List.of("eviction", one.connection());
+        }
+        return List.of(change.getClass()); // Nothing that could go by itself.
+    }
+
+    /** Null: it goes with something else, or is replaced. */
+    private static @Nullable Change undo(Change change) {
+        if (change instanceof Change.BindingAdded one) {
+            return new Change.BindingRemoved(
+                    one.vhost(), one.source(), one.kind(), one.destination(), one.key(), one.arguments());
+        } else if (change instanceof Change.ExchangeDeclared one) {
+            return new Change.ExchangeDeleted(one.vhost(), one.name());
+        } else if (change instanceof Change.QueueDeclared one) {
+            return new Change.QueueDeleted(one.vhost(), one.name());
+        } else if (change instanceof Change.MemberWeightsSet one) {
+            return new Change.MemberWeightsSet(one.vhost(), one.name(), one.id(), List.of());
+        } else if (change instanceof Change.UserPut one) {
+            return new Change.UserDeleted(one.name());
+        } else if (change instanceof Change.PermissionSet one) {
+            return new Change.PermissionCleared(one.vhost(), one.user());
+        } else if (change instanceof Change.TopicPermissionSet one) {
+            return new Change.TopicPermissionCleared(one.vhost(), one.user(), one.exchange());
+        } else if (change instanceof Change.UserLimitsSet one) {
+            return new Change.UserLimitsSet(one.user(), UserLimits.NONE);
+        } else if (change instanceof Change.VhostCreated one) {
+            return new Change.VhostDeleted(one.name());
+        } else if (change instanceof Change.VhostProtectionSet one) {
+            return new Change.VhostProtectionSet(one.vhost(), false);
+        } else if (change instanceof Change.PolicySet one) {
+            return new Change.PolicyDeleted(
+                    one.vhost(), one.policy().name(), one.policy().operator());
+        } else if (change instanceof Change.GlobalParameterSet one) {
+            return new Change.GlobalParameterCleared(one.name());
+        } else if (change instanceof Change.MemberPut one) {
+            return new Change.MemberRemoved(one.member().id());
+        } else if (change instanceof Change.ConnectionEvicted one) {
+            return new Change.EvictionCompleted(one.connection());
+        }
+        return null;
+    }
+}

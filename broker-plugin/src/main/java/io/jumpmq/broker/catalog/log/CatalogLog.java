@@ -1,0 +1,210 @@
+package io.jumpmq.broker.catalog.log;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The door through which the catalog changes. Whoever wants a change proposes commands; the log puts them into an order, has
+ * the catalog decide them in that order, keeps what was decided, and only then has it applied: nobody ever sees what is not
+ * recorded. One node keeps a journal; nodes that agree on an order each decide for themselves.
+ */
+public interface CatalogLog {
+    /** What a decision may add, in bytes. */
+    long MAX_DECISION_BYTES = 64 << 20;
+
+    /**
+     * Commands that are carried out together, or not at all.
+     *
+     * @param user who wants it; empty: the broker itself
+     * @param awaited whether somebody waits for the answer
+     * @param atMillis when it was asked for, in milliseconds since 1970: for what people read, and the same for all who decide it
+     */
+    record Batch(List<Command> commands, String user, boolean awaited, long atMillis) {
+        /** Each of its commands by itself. */
+        public List<Batch> each() {
+            return commands.stream()
+                    .map(command -> new Batch(List.of(command), user, awaited, atMillis))
+                    .toList();
+        }
+    }
+
+    /**
+     * What comes of a batch.
+     *
+     * @param changes in their order
+     * @param noted the same with notes for the histories of rings, which are left out where there is no room for them
+     * @param durable whether the answer has to wait until a loss of power would change nothing any more
+     */
+    record Decision(List<Change> changes, List<Change> noted, boolean durable) {
+        /** Whether all of it takes something away, which is never refused for want of room. */
+        public boolean isShrinking() {
+            return changes.stream().allMatch(Change.Shrinking.class::isInstance);
+        }
+
+        /** What it comes to if it adds more than any log keeps at once; else null. The same on every node. */
+        public Outcome.@Nullable TooLarge tooLarge() {
+            long mostBytes = changes.size() * (Integer.BYTES + (long) Change.MAX_BYTES);
+            if (mostBytes <= MAX_DECISION_BYTES || isShrinking()) {
+                return null;
+            }
+            long bytes = 0;
+            for (Change change : changes) {
+                bytes += Integer.BYTES + ChangeCodec.encode(change).length;
+            }
+            return bytes <= MAX_DECISION_BYTES ? null : new Outcome.TooLarge(bytes, MAX_DECISION_BYTES);
+        }
+    }
+
+    /** The catalog, to whoever keeps its order. On the catalog's loop. */
+    interface Machine {
+        /**
+         * Decides a batch on the catalog as it is; changes nothing.
+         *
+         * @throws RefusedCommandException when one of its commands is refused
+         */
+        Decision decide(Batch batch);
+
+        /** Makes the changes of a decision that is recorded. */
+        void apply(List<Change> changes);
+
+        /** The changes that lead to the present state. */
+        List<Change> snapshot();
+
+        /** What there is. */
+        Catalog catalog();
+
+        /** Has something run in about so long, on the catalog's loop. */
+        void schedule(Runnable action, long delayMillis);
+    }
+
+    /** What became of a proposal. */
+    sealed interface Outcome {
+        /** It is recorded and applied. */
+        record Committed(List<Change> changes) implements Outcome {}
+
+        /**
+         * It was refused; nothing has changed.
+         *
+         * @param index which of its commands the catalog refuses; -1: there is no room to record it
+         */
+        record Refused(int index, AmqpException reason) implements Outcome {}
+
+        /** The disk here is full; what only takes away is never told this. */
+        static Outcome noRoom() {
+            return new Refused(
+                    -1,
+                    new AmqpException(
+                            ReplyCode.RESOURCE_ERROR,
+                            "the disk is full: nothing can be added until space is freed; deletions are still allowed"));
+        }
+
+        /** No log keeps so much at once. */
+        record TooLarge(long bytes, long limit) implements Outcome {}
+
+        /** Too few nodes can be reached to agree on it. */
+        record NoQuorum(String why) implements Outcome {}
+
+        /** It was handed over, and nobody has said what became of it: it may still be made. */
+        record Unknown(String why) implements Outcome {}
+
+        /**
+         * It is done, and was to be so on all live nodes before it is answered.
+         *
+         * @param behind the names of those that have not done it in time, and will
+         */
+        record NotEverywhere(List<String> behind) implements Outcome {}
+
+        /** Nobody knows whether it is recorded. */
+        record Failed(String why) implements Outcome {}
+
+        /** What the client is told; null when it was committed. */
+        default @Nullable AmqpException failure() {
+            if (this instanceof Refused refused) {
+                return refused.reason();
+            } else if (this instanceof TooLarge large) {
+                return new AmqpException(
+                        ReplyCode.PRECONDITION_FAILED,
+                        "the request takes " + large.bytes + " bytes to record; the limit is " + large.limit
+                                + ": split it into smaller requests");
+            } else if (this instanceof NoQuorum none) {
+                return new NoQuorumException(none.why);
+            } else if (this instanceof Unknown unknown) {
+                return new OutcomeUnknownException(unknown.why);
+            }
+            if (this instanceof NotEverywhere late) {
+                return new AmqpException(
+                        ReplyCode.PRECONDITION_FAILED,
+                        "the change is committed, but " + String.join(", ", late.behind)
+                                + (late.behind.size() == 1 ? " has" : " have") + " not applied it yet");
+            }
+            return this instanceof Failed ? new AmqpException(ReplyCode.INTERNAL_ERROR, "INTERNAL_ERROR") : null;
+        }
+
+        /** What it has changed; nothing when it failed. */
+        default List<Change> changes() {
+            return List.of();
+        }
+    }
+
+    /** Whether other nodes may be committing changes that do not reach this one. Any thread. */
+    default boolean isCutOff() {
+        return false;
+    }
+
+    /** Says whose order it keeps, before anything is proposed. */
+    void attach(Machine machine);
+
+    /**
+     * Proposes a batch. On the catalog's loop.
+     *
+     * @param answer told once, by any thread
+     */
+    void propose(Batch batch, Consumer<Outcome> answer);
+
+    /**
+     * Proposes commands that are carried out one after the other, each by itself, up to the first that fails. On the catalog's loop.
+     *
+     * @param answer told once, by any thread, what the first of them came to, in their order and at least one. Of those without an outcome
+     *     nothing has been done: whoever still wants them proposes them again
+     */
+    default void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
+        propose(batch.each().get(0), outcome -> answer.accept(List.of(outcome)));
+    }
+
+    /**
+     * Runs {@code then} once the turn that applied an answered proposal has ended, on a thread that may call {@link #awaitOthers} and
+     * {@link #awaitPropagation}. Any thread, after the turn that proposed it.
+     *
+     * @param loop the catalog's
+     */
+    default void afterApplying(Loop loop, Runnable then) {
+        loop.submit(loop::atTurnEnd, then);
+    }
+
+    /**
+     * Waits until all live nodes have made the changes that this one has, or too long. Called from {@link #afterApplying}.
+     *
+     * @param behind told once, by any thread: the names of those that have not; empty: there is none
+     */
+    default void awaitOthers(Consumer<List<String>> behind) {
+        behind.accept(List.of());
+    }
+
+    /**
+     * Gives the other reachable nodes a short time to apply the changes that this node has applied. Called from
+     * {@link #afterApplying}.
+     *
+     * @param then run once, when they have or the time is over
+     */
+    default void awaitPropagation(Runnable then) {
+        then.run();
+    }
+}

@@ -1,0 +1,81 @@
+package io.jumpmq.broker.catalog.replica;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The latest elections in the cluster's log. They identify its history, also where snapshots have replaced the entries. Terms cannot do
+ * that: a majority that has forgotten a term uses its number again.
+ *
+ * @param latest oldest first
+ */
+public record Elections(List<Election> latest) {
+    public static final Elections NONE = new Elections(List.of());
+
+    public static final int KEPT = 10_000;
+
+    /** The least that {@link #since} leaves. A shorter list therefore lacks no earlier election. */
+    public static final int EXCERPT = 32;
+
+    /**
+     * A leader's first entry.
+     *
+     * @param leader identifies the leader's incarnation
+     */
+    public record Election(long index, long leader) {}
+
+    public Elections {
+        latest = List.copyOf(latest);
+    }
+
+    /** These, continued by later ones. Where they overlap, the later ones count. */
+    public Elections with(Elections later) {
+        if (later.latest.isEmpty()) {
+            return this;
+        }
+        List<Election> all = new ArrayList<>(between(0, later.latest.get(0).index - 1));
+        all.addAll(later.latest);
+        return new Elections(all.subList(Math.max(0, all.size() - KEPT), all.size()));
+    }
+
+    /** The newest elections, and all that a node needs for a comparison if it has applied the log up to this index. */
+    public Elections since(long index) {
+        int first = Math.min(countUpTo(index) - 1, latest.size() - EXCERPT);
+        return first <= 0 ? this : new Elections(latest.subList(first, latest.size()));
+    }
+
+    /** Whether these go back far enough for a comparison at this index. */
+    public boolean reaches(long index) {
+        return completeFrom() <= index;
+    }
+
+    /**
+     * Whether two nodes that have both applied the log up to this index have applied different entries. They may have, too, if the
+     * elections of that time are no longer kept.
+     */
+    public boolean conflictsWith(Elections other, long index) {
+        long from = Math.max(completeFrom(), other.completeFrom());
+        return hasDropped(index)
+                || other.hasDropped(index)
+                || !between(from, index).equals(other.between(from, index));
+    }
+
+    private boolean hasDropped(long index) {
+        return latest.size() == KEPT && index > 0 && !reaches(index);
+    }
+
+    private long completeFrom() {
+        return latest.size() < EXCERPT ? 0 : latest.get(0).index;
+    }
+
+    private List<Election> between(long first, long last) {
+        return first > last ? List.of() : latest.subList(countUpTo(first - 1), countUpTo(last));
+    }
+
+    private int countUpTo(long index) {
+        int found = Collections.binarySearch(latest, new Election(index, 0), Comparator.comparingLong(Election::index));
+        return found < 0 ? -found - 1 : found + 1;
+    }
+}

@@ -1,0 +1,100 @@
+package io.jumpmq.broker.catalog.replica;
+
+import io.jumpmq.broker.node.NodeId;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Which nodes can take leaders and replicas, as the cluster has agreed. Decisions read it, so all nodes choose alike. It only guides
+ * their choices: no message is lost if it is wrong.
+ *
+ * @param version rises with each change, so that a report from a deposed controller can be told from a current one
+ * @param down the nodes that the controller cannot reach
+ * @param cuts the pairs of other nodes that cannot reach each other
+ * @param drained the nodes that are in maintenance or about to stop
+ */
+public record NodeAvailability(long version, List<NodeId> down, List<Cut> cuts, List<NodeId> drained) {
+    /** The order of nodes wherever every node must find the same. */
+    public static final Comparator<NodeId> BY_ID = Comparator.comparing(NodeId::value);
+
+    public static final NodeAvailability ALL = new NodeAvailability(0, List.of(), List.of(), List.of());
+
+    /** Two nodes of which at least one does not hear the other. */
+    public record Cut(NodeId one, NodeId other) {
+        /** The same value for either order. */
+        public static Cut between(NodeId a, NodeId b) {
+            return BY_ID.compare(a, b) <= 0 ? new Cut(a, b) : new Cut(b, a);
+        }
+
+        boolean touches(NodeId node) {
+            return one.equals(node) || other.equals(node);
+        }
+    }
+
+    public NodeAvailability {
+        down = down.stream().distinct().sorted(BY_ID).toList();
+        cuts = cuts.stream()
+                .distinct()
+                .sorted(Comparator.comparing(Cut::one, BY_ID).thenComparing(Cut::other, BY_ID))
+                .toList();
+        drained = drained.stream().distinct().sorted(BY_ID).toList();
+    }
+
+    public boolean isUp(NodeId node) {
+        return !down.contains(node);
+    }
+
+    public boolean isDrained(NodeId node) {
+        return drained.contains(node);
+    }
+
+    /** Whether a node is up and not drained. */
+    public boolean isEligible(NodeId node) {
+        return isUp(node) && !isDrained(node);
+    }
+
+    /** Whether both nodes are up and hear each other. */
+    public boolean connects(NodeId a, NodeId b) {
+        return isUp(a) && isUp(b) && !cuts.contains(Cut.between(a, b));
+    }
+
+    /** How many of these replicas a node is connected to, its own included. */
+    public long reached(NodeId from, List<Replica> replicas) {
+        return replicas.stream()
+                .filter(replica -> connects(from, replica.node()))
+                .count();
+    }
+
+    /** Eligible nodes first, then drained ones, then those that are down. */
+    public Comparator<NodeId> bestFirst() {
+        return Comparator.<NodeId, Boolean>comparing(down::contains).thenComparing(this::isDrained);
+    }
+
+    public NodeAvailability withReach(List<NodeId> newDown, List<Cut> newCuts) {
+        return next(newDown, newCuts, drained);
+    }
+
+    public NodeAvailability withDrained(NodeId node, boolean isDrained) {
+        return next(
+                down,
+                cuts,
+                isDrained ? Stream.concat(drained.stream(), Stream.of(node)).toList() : without(drained, node));
+    }
+
+    /** Without any mark on a node that has started again or left the cluster. */
+    public NodeAvailability cleared(NodeId node) {
+        return next(
+                without(down, node),
+                cuts.stream().filter(cut -> !cut.touches(node)).toList(),
+                without(drained, node));
+    }
+
+    private NodeAvailability next(List<NodeId> newDown, List<Cut> newCuts, List<NodeId> newDrained) {
+        return new NodeAvailability(version + 1, newDown, newCuts, newDrained);
+    }
+
+    private static List<NodeId> without(List<NodeId> nodes, NodeId node) {
+        return nodes.stream().filter(other -> !other.equals(node)).toList();
+    }
+}

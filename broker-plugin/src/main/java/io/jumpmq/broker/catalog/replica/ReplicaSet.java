@@ -1,0 +1,140 @@
+package io.jumpmq.broker.catalog.replica;
+
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.stored.Progress;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a queue's replicas are, which one leads, and which are in sync.
+ *
+ * @param leader always on a node with a replica; it leads only if {@link #hasLeader}
+ * @param epoch rises with each change or restart of the leader
+ * @param inSync the replicas that have every safe record; only they may lead
+ * @param minimum how many replicas must be in sync for a record to become safe
+ * @param size how many replicas the declaration or an operator asked for; see {@code QueueRecord.targetReplicas}
+ * @param version rises with each change; a {@code ReplicaRequest} for another version is skipped
+ * @param seen positions up to here may have been delivered before this epoch; {@link Long#MAX_VALUE} unless it began with a hand-over
+ * @param restartEpoch the last epoch that began with the restart of the only replica, which may have reused positions; claims from earlier
+ *     epochs are void
+ * @param successor the replica that the leader is to hand over to, once that is in sync
+ * @param leaving the replica that is dropped after that hand-over
+ * @param isMove whether the successor was added to replace the leaving replica
+ * @param candidates the replicas that were in sync when their nodes restarted. No record becomes safe while there are any, so one that
+ *     has not lost data still has every safe record
+ */
+public record ReplicaSet(
+        List<Replica> replicas,
+        Incarnation leader,
+        long epoch,
+        List<NodeId> inSync,
+        int minimum,
+        int size,
+        long version,
+        long seen,
+        long restartEpoch,
+        @Nullable NodeId successor,
+        @Nullable NodeId leaving,
+        boolean isMove,
+        List<Candidate> candidates) {
+    /** The number of replicas of a quorum queue, unless an argument or a setting gives another. */
+    public static final int DEFAULT_SIZE = 3;
+
+    /** Above every position that was given without epochs. */
+    private static final long BASE_POSITION = 1L << 62;
+
+    private static final long POSITIONS_PER_EPOCH = 1L << 36;
+
+    /**
+     * A replica, and the progress that its node found on disk at its start.
+     *
+     * @param isRestored whether it comes from a backup, and so is known to lack later records
+     */
+    public record Candidate(NodeId node, Progress progress, boolean isRestored) {}
+
+    public ReplicaSet {
+        replicas = List.copyOf(replicas);
+        inSync = List.copyOf(inSync);
+        candidates = List.copyOf(candidates);
+    }
+
+    /** The set of a queue that has had only this replica so far. */
+    public static ReplicaSet of(QueueSite site, int size) {
+        NodeId node = site.node().node();
+        List<Replica> only = List.of(new Replica(node, site.id(), 1));
+        return new ReplicaSet(
+                only, site.node(), 1, List.of(node), 1, size, 1, Long.MAX_VALUE, 0, null, null, false, List.of());
+    }
+
+    /** The replica on a node, or null. */
+    public @Nullable Replica replicaOn(NodeId node) {
+        for (Replica replica : replicas) {
+            if (replica.node().equals(node)) {
+                return replica;
+            }
+        }
+        return null;
+    }
+
+    /** The nodes that have a replica. */
+    public List<NodeId> nodes() {
+        return replicas.stream().map(Replica::node).toList();
+    }
+
+    /** Whether a node's replica is among the {@link #candidates}. */
+    public boolean isCandidate(NodeId node) {
+        return candidates.stream().anyMatch(candidate -> candidate.node.equals(node));
+    }
+
+    /** Whether a node's replica is a candidate that is not from a backup, and so has every safe record. */
+    public boolean isIntactCandidate(NodeId node) {
+        return candidates.stream().anyMatch(candidate -> candidate.node.equals(node) && !candidate.isRestored);
+    }
+
+    /** Whether a node's replica is known to have every safe record. */
+    public boolean isComplete(NodeId node) {
+        return inSync.contains(node) || isIntactCandidate(node);
+    }
+
+    /** Rule 10: whether a node has an intact candidate and reaches the minimum, while no replica in sync does. */
+    public boolean mayElect(NodeId node, NodeAvailability availability) {
+        Predicate<NodeId> reachesMinimum = from -> availability.reached(from, replicas) >= minimum;
+        return isIntactCandidate(node)
+                && reachesMinimum.test(node)
+                && inSync.stream().noneMatch(reachesMinimum);
+    }
+
+    /** False when no replica is in sync: the queue is down until a candidate is chosen, or an operator forces a leader. */
+    public boolean hasLeader() {
+        return inSync.contains(leader.node());
+    }
+
+    /** The leader's replica. */
+    public QueueSite site() {
+        return new QueueSite(
+                leader, Objects.requireNonNull(replicaOn(leader.node())).storeId());
+    }
+
+    /** The first position that this epoch's leader may give. */
+    public long firstPosition() {
+        return BASE_POSITION + epoch * POSITIONS_PER_EPOCH;
+    }
+
+    /** The last position that this epoch's leader may give. */
+    public long lastPosition() {
+        return firstPosition() + POSITIONS_PER_EPOCH - 1;
+    }
+
+    /** Whether enough replicas in sync are online for the queue to confirm messages. */
+    public boolean hasMinimum(Predicate<NodeId> isOnline) {
+        return inSync.stream().filter(isOnline).count() >= minimum;
+    }
+
+    /** Whether the queue needs this node's replica to have its minimum online. */
+    public boolean isCritical(NodeId node, Predicate<NodeId> isOnline) {
+        return inSync.contains(node) && !hasMinimum(isOnline.and(other -> !other.equals(node)));
+    }
+}

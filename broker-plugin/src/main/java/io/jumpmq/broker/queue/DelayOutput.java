@@ -1,7 +1,0 @@
-package io.jumpmq.broker.queue;
-
-/** Takes the due messages of a delayed exchange's holding queue. */
-public interface DelayOutput extends ForwardOutput {
-    /** The system clock, in milliseconds since the epoch. Due times use it, because they outlast the process. */
-    long wallMillis();
-}

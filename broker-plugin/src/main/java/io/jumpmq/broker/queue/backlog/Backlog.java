@@ -1,0 +1,64 @@
+package io.jumpmq.broker.queue.backlog;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Stamp;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A queue's ready messages, in memory or paged out. Its {@code Feed} takes them out for delivery. */
+public interface Backlog {
+    int count();
+
+    /** Size of the bodies. */
+    long bytes();
+
+    /** The footprint of the messages that consumers could catch up on if publishers paused. */
+    long lagBytes();
+
+    /** Whether it has stopped in front of a message that cannot be read. Any thread. */
+    boolean isStopped();
+
+    /** The first message; null if none is ready, or it is paged out. */
+    @Nullable QueueEntry head();
+
+    /** No ready message has a lower position; {@link Long#MAX_VALUE} if there is none. */
+    long firstPosition();
+
+    /** The entry for a published message. It is not in the backlog yet. */
+    QueueEntry newEntry(Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis);
+
+    /** Adds a message that was published after all others. */
+    void append(QueueEntry entry);
+
+    /** Puts a delivered message back in its place. */
+    void restore(QueueEntry entry);
+
+    /** Removes a message from any place, as if it had been delivered. Returns null if it is not ready. */
+    @Nullable QueueEntry remove(LogListener.Stored stored);
+
+    /** Visits the messages in memory. */
+    void forEachHeld(Consumer<QueueEntry> visitor);
+
+    /** Removes all messages; {@code held} receives those that were in memory. The caller deletes the others from the log. */
+    void clear(Consumer<QueueEntry> held);
+
+    /** If the footprint in memory exceeds {@code keepBytes}, pages out the messages that will leave last. */
+    void pageOut(long keepBytes);
+
+    /** Memory has been released: a load that was refused may be tried again. */
+    void resume();
+
+    /** The log has these messages from before the queue began. */
+    void recover(LogListener.Recovered found);
+
+    /** Takes the log's answer to a load. */
+    void loaded(LogListener.Loaded loaded);
+
+    /** Notes that a message has been delivered, so that it is marked as redelivered if it comes from the log again. */
+    void markSeen(QueueEntry entry);
+
+    /** See {@code MessageQueue.noteSeen}. */
+    long noteSeen(boolean hasUnacknowledged, long nextPosition);
+}

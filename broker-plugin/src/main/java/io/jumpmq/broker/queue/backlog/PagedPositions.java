@@ -1,0 +1,101 @@
+package io.jumpmq.broker.queue.backlog;
+
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The positions of the messages that a {@link PagedSequence} has paged out, as ranges.
+ *
+ * <p>Messages that have never left the sequence share one range, the tail: between them, the log has no other ready message of the same
+ * priorities. Between messages that left and returned lie others, such as unacknowledged ones. These need runs that leave the
+ * others out. All runs precede the tail.
+ */
+final class PagedPositions {
+    /** The value of {@link #first} when nothing is paged out. */
+    static final long NONE = Long.MAX_VALUE;
+
+    /** From the first position of each run to its last. */
+    private final TreeMap<Long, Long> runs = new TreeMap<>();
+
+    private long tailFirst = NONE;
+    private long tailLast = -1;
+    private long first = NONE;
+
+    /** The start of the first range: no paged-out message has a lower position. */
+    long first() {
+        return first;
+    }
+
+    /** The end of the first range. */
+    long endOfFirst() {
+        return isFirstRun() ? runs.firstEntry().getValue() : tailLast;
+    }
+
+    /** Whether the first range is a run, and not the tail. */
+    boolean isFirstRun() {
+        return !runs.isEmpty();
+    }
+
+    /** The start of the tail; {@link #NONE} without one. */
+    long tailFirst() {
+        return tailFirst;
+    }
+
+    void addToTail(long position) {
+        tailFirst = Math.min(tailFirst, position);
+        tailLast = Math.max(tailLast, position);
+        first = Math.min(first, position);
+    }
+
+    void addExactly(long position) {
+        Map.Entry<Long, Long> before = runs.floorEntry(position);
+        Long endAfter = runs.remove(position + 1);
+        long start = before != null && before.getValue() == position - 1 ? before.getKey() : position;
+        runs.put(start, endAfter == null ? position : endAfter);
+        first = Math.min(first, position);
+    }
+
+    /** Shortens the first range so that it starts behind this position, or removes it. */
+    void removeUpTo(long position) {
+        if (isFirstRun()) {
+            long end = runs.pollFirstEntry().getValue();
+            if (position < end) {
+                runs.put(position + 1, end);
+            }
+        } else {
+            tailFirst = position < tailLast ? position + 1 : NONE;
+        }
+        first = isFirstRun() ? runs.firstKey() : tailFirst;
+    }
+
+    /** Splits the range that contains a position; what precedes the position becomes a run. Returns whether there was such a range. */
+    boolean remove(long position) {
+        Map.Entry<Long, Long> run = runs.floorEntry(position);
+        long start;
+        if (tailFirst <= position && position <= tailLast) {
+            start = tailFirst;
+            tailFirst = position < tailLast ? position + 1 : NONE;
+        } else if (run != null && position <= run.getValue()) {
+            start = run.getKey();
+            long end = run.getValue();
+            runs.remove(start);
+            if (position < end) {
+                runs.put(position + 1, end);
+            }
+        } else {
+            return false;
+        }
+        if (start < position) {
+            runs.put(start, position - 1);
+        }
+        first = isFirstRun() ? runs.firstKey() : tailFirst;
+        return true;
+    }
+
+    void clear() {
+        runs.clear();
+        tailFirst = NONE;
+        tailLast = -1;
+        first = NONE;
+    }
+}

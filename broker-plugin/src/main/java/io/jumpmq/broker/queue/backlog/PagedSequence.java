@@ -1,0 +1,379 @@
+package io.jumpmq.broker.queue.backlog;
+
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stats.Sum;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Priorities;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Messages in the order of their positions, each either in memory or paged out to the log. A queue has one sequence for each priority,
+ * and one for dead letters that wait.
+ *
+ * <p>Messages leave at the head, unless they are claimed. Publishing and taking cost O(1); a message that returns or is loaded costs O(log n) of those in
+ * memory. At most one load is in flight.
+ */
+public final class PagedSequence {
+    /** The ticket of the sequence of dead letters. The ticket of any other is its index in the {@link PriorityBacklog}. */
+    public static final int DEAD = -1;
+
+    private static final long UNKNOWN = Long.MIN_VALUE;
+
+    /** A load in flight: the range that it covers. */
+    private record Load(long first, long last) {}
+
+    private final int ticket;
+    private final Priorities priorities;
+    private final QueueStorage storage;
+
+    /** Shared by the sequences of one backlog. */
+    private final Sum total;
+
+    /** Published messages, behind all that is paged out. */
+    private final EntryLine published = new EntryLine();
+
+    /** All other messages in memory. */
+    private final PriorityQueue<QueueEntry> inserted =
+            new PriorityQueue<>(1, (left, right) -> Long.compare(left.position(), right.position()));
+
+    private final PagedPositions positions = new PagedPositions();
+    private final Pager pager;
+    private int heldCount;
+
+    // The footprints of all messages in memory, and of the inserted ones.
+    private long heldBytes;
+    private long insertedBytes;
+
+    /** The highest position that has left at the head. */
+    private long taken = -1;
+
+    /** Up to here, the log may have messages of these priorities that are not in this sequence. */
+    private long exactUpTo;
+
+    /** When the first paged-out message expires. */
+    private long pagedOutExpiresAtMillis = UNKNOWN;
+
+    private @Nullable Load load;
+    private int lastLoadBytes = Pager.MAX_LOAD_BYTES;
+
+    /** Messages up to this position may have been delivered before. */
+    long seen = -1;
+
+    /**
+     * @param ticket identifies this sequence's loads
+     * @param priorities selects its messages in the log
+     */
+    public PagedSequence(int ticket, Priorities priorities, QueueStorage storage, Sum total) {
+        this.ticket = ticket;
+        this.priorities = priorities;
+        this.storage = storage;
+        this.total = total;
+        this.pager = new Pager(ticket, storage, total);
+        this.exactUpTo = ticket == DEAD ? Long.MAX_VALUE : -1;
+    }
+
+    public boolean isEmpty() {
+        return heldCount == 0 && pager.count() == 0;
+    }
+
+    public int pagedOutCount() {
+        return pager.count();
+    }
+
+    // In and out.
+
+    /** Adds a message that was published after all others. */
+    void append(QueueEntry entry) {
+        total.add(1, entry.bodyBytes());
+        published.append(entry);
+        countHeld(1, entry);
+    }
+
+    /** Adds a message that precedes all that were appended and are still here. */
+    public void insert(QueueEntry entry) {
+        total.add(1, entry.bodyBytes());
+        hold(entry);
+    }
+
+    private void hold(QueueEntry entry) {
+        inserted.add(entry);
+        insertedBytes += entry.footprint();
+        countHeld(1, entry);
+    }
+
+    private void countHeld(int sign, QueueEntry entry) {
+        heldCount += sign;
+        heldBytes += (long) sign * entry.footprint();
+    }
+
+    /** The first message; null if there is none, or it is paged out. */
+    public @Nullable QueueEntry head() {
+        if (heldCount == 0) {
+            return null;
+        }
+        QueueEntry head = inserted.isEmpty() ? published.head() : inserted.element();
+        return head.position() < positions.first() ? head : null;
+    }
+
+    /** Removes the head, which must be in memory. */
+    public QueueEntry take() {
+        QueueEntry entry = takeHeld();
+        total.add(-1, -entry.bodyBytes());
+        passed(entry);
+        return entry;
+    }
+
+    /** Removes a message that is paged out, loaded or requeued. Returns null if this sequence has no such message. */
+    @Nullable QueueEntry remove(LogListener.Stored stored) {
+        QueueEntry entry =
+                positions.remove(stored.position()) ? removePagedOut(stored) : removeInserted(stored.position());
+        if (entry != null) {
+            total.add(-1, -entry.bodyBytes());
+            passed(entry);
+        }
+        return entry;
+    }
+
+    private QueueEntry removePagedOut(LogListener.Stored stored) {
+        QueueEntry entry = pager.pageIn(stored, priorities.lowest());
+        pagedOutExpiresAtMillis = UNKNOWN;
+        if (pager.count() == 0) {
+            positions.clear();
+        }
+        return entry;
+    }
+
+    private @Nullable QueueEntry removeInserted(long position) {
+        for (Iterator<QueueEntry> entries = inserted.iterator(); entries.hasNext(); ) {
+            QueueEntry entry = entries.next();
+            if (entry.position() == position) {
+                entries.remove();
+                insertedBytes -= entry.footprint();
+                countHeld(-1, entry);
+                return entry;
+            }
+        }
+        return null;
+    }
+
+    /** Notes that a message has left, so that it can return. */
+    void passed(QueueEntry entry) {
+        taken = Math.max(taken, entry.position());
+    }
+
+    private QueueEntry takeHeld() {
+        QueueEntry entry = inserted.poll();
+        if (entry == null) {
+            entry = published.take();
+        } else {
+            insertedBytes -= entry.footprint();
+        }
+        countHeld(-1, entry);
+        return entry;
+    }
+
+    /** Removes all messages; {@code held} receives those that were in memory. The caller deletes the others from the log. */
+    public void clear(Consumer<QueueEntry> held) {
+        while (heldCount > 0) {
+            held.accept(take());
+        }
+        dropPagedOut();
+    }
+
+    /** The head's position, or a lower bound of it while it is paged out. */
+    long headPosition() {
+        QueueEntry head = head();
+        return head == null ? positions.first() : head.position();
+    }
+
+    /** Whether the head has been taken before. */
+    boolean hasReturns() {
+        return headPosition() <= taken;
+    }
+
+    /** When the head expires. In the past if only a load can tell; never while no load can start. */
+    public long headExpiresAtMillis() {
+        QueueEntry head = head();
+        if (head != null) {
+            return head.expiresAtMillis();
+        }
+        return pager.count() == 0 || !pager.isIdle() || pager.isStopped() ? QueueEntry.NEVER : pagedOutExpiresAtMillis;
+    }
+
+    public void forEachHeld(Consumer<QueueEntry> visitor) {
+        inserted.forEach(visitor);
+        published.forEach(visitor);
+    }
+
+    /** No paged-out message below this position is delivered for the first time. */
+    long firstUnseenPagedOut() {
+        return Math.max(positions.tailFirst(), seen + 1);
+    }
+
+    // Paging out.
+
+    /** If more than {@code keepBytes} are in memory, pages out the messages that will leave last. */
+    public void pageOut(long keepBytes) {
+        if (heldBytes > keepBytes && pager.count() > 0) {
+            pageOutPublished();
+        }
+        if (heldBytes > keepBytes) {
+            List<QueueEntry> kept = new ArrayList<>();
+            for (long bytes = 0; heldCount > 0; ) {
+                QueueEntry entry = takeHeld();
+                bytes += entry.footprint();
+                if (bytes <= keepBytes / 2) {
+                    kept.add(entry);
+                } else {
+                    pageOut(entry);
+                }
+            }
+            kept.forEach(this::hold);
+        }
+    }
+
+    /**
+     * Pages out new messages at once if more is paged out in front of them than the queue may keep. They would not stay until their turn,
+     * and meanwhile the collector would copy them to the old generation.
+     */
+    void pageOutDistant() {
+        if (pager.count() > 0 && pager.count() * pager.messageBytes() > storage.keepBytes()) {
+            pageOutPublished();
+        }
+    }
+
+    private void pageOutPublished() {
+        while (!published.isEmpty()) {
+            QueueEntry entry = published.take();
+            countHeld(-1, entry);
+            pageOut(entry);
+        }
+    }
+
+    private void pageOut(QueueEntry entry) {
+        if (entry.position() < positions.first()) {
+            pagedOutExpiresAtMillis = entry.expiresAtMillis();
+        }
+        if (entry.position() <= Math.max(taken, exactUpTo)) {
+            positions.addExactly(entry.position());
+        } else {
+            positions.addToTail(entry.position());
+        }
+        pager.pageOut(entry);
+    }
+
+    /** The log has these messages, between two positions, from before the queue began. */
+    public void recover(long first, long last, LogListener.Group group) {
+        if (ticket == DEAD) {
+            positions.addExactly(first);
+        } else {
+            positions.addToTail(first);
+            positions.addToTail(last);
+        }
+        pager.recover(group);
+    }
+
+    // Loading.
+
+    /** Whether it delivers nothing more, because the next message cannot be read. */
+    public boolean isStopped() {
+        return pager.isStopped();
+    }
+
+    /** Whether the head is paged out and a load is in flight. */
+    public boolean isHeadComing() {
+        return load != null && head() == null && !isEmpty();
+    }
+
+    /** Whether messages are paged out, and little is left in front of them. */
+    public boolean isRunningLow() {
+        return pager.count() > 0 && load == null && (head() == null || insertedBytes < lastLoadBytes / 2);
+    }
+
+    /** The expected footprint of the next paged-out message. */
+    public long nextBytes() {
+        return pager.messageBytes();
+    }
+
+    /**
+     * Loads the next messages, unless a load is in flight or no memory can be reserved.
+     *
+     * @param keepBytes how much this sequence may keep in memory
+     * @param outstandingBytes see {@link QueueOutput#reserve}
+     */
+    public void load(int maxMessages, long keepBytes, long outstandingBytes) {
+        if (load != null || pager.isStopped() || pager.count() == 0) {
+            return;
+        }
+        long first = positions.first();
+        long last = positions.endOfFirst();
+        long available = positions.isFirstRun() ? last - first + 1 : pager.count();
+        int count = (int) Math.min(Math.min(maxMessages, available), pager.messagesIn(keepBytes / 2));
+        pager.resume();
+        if (pager.reserve(count, outstandingBytes)) {
+            load = new Load(first, last);
+            lastLoadBytes = (int) Math.max(1, Math.min(Pager.MAX_LOAD_BYTES, keepBytes / 2));
+            pager.load(first, priorities, count, lastLoadBytes);
+        }
+    }
+
+    /** Memory has been released: a load that was refused may be tried again. */
+    void resume() {
+        pager.resume();
+    }
+
+    /** Takes the log's answer. It is discarded if the sequence was purged, or earlier messages were paged out meanwhile. */
+    public void loaded(LogListener.Loaded loaded) {
+        Load asked = Objects.requireNonNull(load, "no load is in flight");
+        load = null;
+        pager.endLoad();
+        if (asked.first != positions.first()) {
+            return;
+        }
+        long last = Math.min(asked.last, positions.endOfFirst()); // A claim may have split the range.
+        long reached = -1;
+        for (LogListener.Stored stored : loaded.messages()) {
+            reached = Math.max(reached, stored.position());
+            if (belongs(last, stored.position(), stored.death() != null)) {
+                QueueEntry entry = pager.pageIn(stored, priorities.lowest());
+                if (entry.position() <= seen) {
+                    entry.markPossiblyAcquired();
+                }
+                hold(entry);
+            }
+        }
+        for (LogListener.Unreadable unreadable : loaded.unreadable()) {
+            boolean belongs = belongs(last, unreadable.position(), unreadable.died());
+            if (belongs && loaded.stops()) {
+                pager.stop();
+                reached = Math.max(reached, unreadable.position() - 1);
+                break;
+            }
+            reached = Math.max(reached, unreadable.position());
+            exactUpTo = Math.max(exactUpTo, Math.min(unreadable.position(), last));
+            if (belongs) {
+                pager.skip(unreadable.bodyBytes());
+            }
+        }
+        positions.removeUpTo(reached < 0 && !pager.isStopped() ? last : Math.min(reached, last));
+        pagedOutExpiresAtMillis = UNKNOWN;
+        if (pager.count() == 0 || positions.first() == PagedPositions.NONE) {
+            dropPagedOut();
+        }
+    }
+
+    private boolean belongs(long last, long position, boolean isDead) {
+        return position <= last && (ticket == DEAD || !isDead);
+    }
+
+    private void dropPagedOut() {
+        pager.clear();
+        positions.clear();
+    }
+}

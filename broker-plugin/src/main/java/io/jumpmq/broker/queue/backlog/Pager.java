@@ -1,0 +1,202 @@
+package io.jumpmq.broker.queue.backlog;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stats.Sum;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Priorities;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves a set of messages out of memory and back. It keeps their accounts, reserves memory for loads and reads the
+ * log's answers; its owner remembers the positions, and chooses which to load. At most one load is in flight.
+ */
+public final class Pager {
+    /** The most that one load reads for one consumer, unless a single message is larger. */
+    public static final int MAX_LOAD_BYTES = 1 << 20;
+
+    public static final int MAX_LOAD_MESSAGES = 4096;
+
+    private static final long[] NO_POSITIONS = {};
+
+    /**
+     * The log's answer for one position.
+     *
+     * @param stored null if the log cannot supply the message
+     * @param bodyBytes 0 if unknown
+     * @param stops whether the message is unreadable, and must not be skipped
+     */
+    public record Page(long position, LogListener.@Nullable Stored stored, int bodyBytes, boolean stops) {}
+
+    private final int ticket;
+    private final QueueStorage storage;
+    private final Sum total;
+    private final Sum.PagedOut pagedOut = new Sum.PagedOut();
+
+    /** A moving average, because the log's index has only the sizes of bodies. */
+    private int headerBytes;
+
+    private long[] requested = NO_POSITIONS;
+    private long reservedBytes;
+    private boolean isLoading;
+    private boolean awaitsMemory;
+    private volatile boolean isStopped;
+
+    /**
+     * @param ticket identifies its loads
+     * @param total the owner's messages, in memory or paged out
+     */
+    public Pager(int ticket, QueueStorage storage, Sum total) {
+        this.ticket = ticket;
+        this.storage = storage;
+        this.total = total;
+    }
+
+    public int count() {
+        return pagedOut.count;
+    }
+
+    /** The expected footprint of a message once it is loaded. */
+    public long messageBytes() {
+        return Message.OVERHEAD_BYTES + headerBytes + pagedOut.bytes / Math.max(1, pagedOut.count);
+    }
+
+    /** How many messages one load should read to fill so much memory; at least one. */
+    public int messagesIn(long bytes) {
+        return (int) Math.max(1, Math.min(MAX_LOAD_MESSAGES, Math.min(MAX_LOAD_BYTES, bytes) / messageBytes()));
+    }
+
+    // Accounts.
+
+    public void pageOut(QueueEntry entry) {
+        measure(entry);
+        storage.pageOut(entry, pagedOut);
+    }
+
+    /** The log has these messages from before the queue began. */
+    public void recover(LogListener.Group group) {
+        total.add(group.count(), group.bytes());
+        storage.recovered(group, pagedOut);
+    }
+
+    public QueueEntry pageIn(LogListener.Stored stored, int priority) {
+        QueueEntry entry =
+                QueueEntry.of(stored.message(), stored.position(), stored.expiresAtMillis(), priority, stored.stamp());
+        pageIn(stored, entry);
+        return entry;
+    }
+
+    /** The same, with a new entry that the caller has made. */
+    public void pageIn(LogListener.Stored stored, QueueEntry entry) {
+        measure(entry);
+        storage.loaded(entry, stored, pagedOut);
+        clearIfEmpty();
+    }
+
+    private void measure(QueueEntry entry) {
+        headerBytes += (entry.headerBytes() - headerBytes) / 8;
+    }
+
+    /** Gives up a message that the log cannot supply. */
+    public void skip(int bodyBytes) {
+        total.add(-1, -bodyBytes);
+        storage.unreadable(bodyBytes, pagedOut);
+        clearIfEmpty();
+    }
+
+    /** Bytes are left over if the size of a skipped message was unknown. */
+    private void clearIfEmpty() {
+        if (pagedOut.count == 0) {
+            clear();
+        }
+    }
+
+    /** Forgets all messages. A load in flight brings no {@link #pages}. */
+    public void clear() {
+        total.add(-pagedOut.count, -pagedOut.bytes);
+        storage.dropped(pagedOut);
+        requested = NO_POSITIONS;
+        isStopped = false;
+    }
+
+    /** Notes that the owner has stopped in front of an unreadable message. */
+    public void stop() {
+        isStopped = true;
+    }
+
+    /** Any thread. */
+    public boolean isStopped() {
+        return isStopped;
+    }
+
+    // Loads.
+
+    /** Whether a load could start now. */
+    public boolean isIdle() {
+        return !isLoading && !awaitsMemory;
+    }
+
+    /** Memory has been released: a reservation that was refused may be tried again. */
+    public void resume() {
+        awaitsMemory = false;
+    }
+
+    /**
+     * Reserves memory for so many messages of the next load, and returns whether it was granted.
+     *
+     * @param outstandingBytes see {@link QueueOutput#reserve}
+     */
+    public boolean reserve(long messages, long outstandingBytes) {
+        long bytes = Math.min(messages, pagedOut.count) * messageBytes();
+        boolean isGranted = storage.reserve(bytes, outstandingBytes);
+        reservedBytes += isGranted ? bytes : 0;
+        awaitsMemory |= !isGranted;
+        return isGranted;
+    }
+
+    /** Loads messages in the order of their positions. Call {@link #endLoad} when the answer arrives. */
+    public void load(long from, Priorities priorities, int maxMessages, int maxBytes) {
+        isLoading = true;
+        storage.log().load(from, priorities, maxMessages, maxBytes, ticket);
+    }
+
+    /** Loads the first of these positions, as far as the reservation lasts. Pass the answer to {@link #pages}. */
+    public void load(long[] positions) {
+        isLoading = true;
+        requested = positions;
+        storage.log().load(positions, (int) Math.min(Integer.MAX_VALUE, reservedBytes), ticket);
+    }
+
+    /** Ends a load of positions. Returns a page for each that the log has reached, in the order of the request. */
+    public List<Page> pages(LogListener.Loaded loaded) {
+        Map<Long, Page> answers = new HashMap<>();
+        for (LogListener.Stored one : loaded.messages()) {
+            answers.put(
+                    one.position(), new Page(one.position(), one, one.message().bodyBytes(), false));
+        }
+        for (LogListener.Unreadable one : loaded.unreadable()) {
+            answers.put(one.position(), new Page(one.position(), null, one.bodyBytes(), loaded.stops()));
+        }
+        // The log reads from the front until its limit, so it does not have a position that it has passed over.
+        boolean foundNone = answers.isEmpty();
+        List<Page> pages = new ArrayList<>();
+        for (int i = 0; i < requested.length && (foundNone || !answers.isEmpty()); i++) {
+            Page page = answers.remove(requested[i]);
+            pages.add(page == null ? new Page(requested[i], null, 0, false) : page);
+        }
+        endLoad();
+        return pages;
+    }
+
+    /** Releases the reservation. */
+    public void endLoad() {
+        isLoading = false;
+        requested = NO_POSITIONS;
+        storage.unreserve(reservedBytes);
+        reservedBytes = 0;
+    }
+}

@@ -1,0 +1,306 @@
+package io.jumpmq.broker.queue.backlog;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.Sum;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Priorities;
+import io.jumpmq.broker.queue.stored.Stamp;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue's ready messages, in one {@link PagedSequence} for each priority, and the choice of the next one.
+ *
+ * <p>A classic queue delivers the highest priority first. A quorum queue has two priorities, normal and urgent, and the rules of
+ * RabbitMQ 4.2:
+ *
+ * <ol>
+ *   <li>Requeued messages go first, the oldest first.
+ *   <li>Two of three turns go to the urgent messages.
+ *   <li>The third goes to the older head. So normal messages are never starved, and never pass an urgent one.
+ * </ol>
+ */
+public final class PriorityBacklog implements Backlog {
+    private static final int TURNS = 3;
+
+    private final QueueStorage storage;
+    private final boolean isQuorum;
+    private final Sum total = new Sum();
+
+    /** By ascending priority; each is created with its first message. */
+    private final @Nullable PagedSequence[] byLevel;
+
+    /** Those that exist, in no order. */
+    private final List<PagedSequence> sequences = new ArrayList<>(1);
+
+    private final PagedSequence lowest;
+
+    /** No level above this one has messages. */
+    private int top;
+
+    private int turn;
+
+    /** The last position of an urgent message that is redelivered although the log has no delivery count for it. */
+    private long uncountedReturn = -1;
+
+    public PriorityBacklog(QueueSettings settings, QueueStorage storage) {
+        this.storage = storage;
+        this.isQuorum = settings.quorum();
+        this.byLevel = new PagedSequence[isQuorum ? 2 : settings.maxPriority() + 1];
+        this.lowest = sequenceOf(0);
+    }
+
+    private int levelOf(int priority) {
+        return Math.min(isQuorum ? priority / Priorities.QUORUM_HIGH : priority, byLevel.length - 1);
+    }
+
+    private PagedSequence sequenceOf(int priority) {
+        int level = levelOf(priority);
+        top = Math.max(top, level);
+        PagedSequence sequence = byLevel[level];
+        if (sequence == null) {
+            int width = isQuorum ? Priorities.QUORUM_HIGH : 1;
+            int highest = level == byLevel.length - 1 ? Priorities.ALL.highest() : (level + 1) * width - 1;
+            sequence = new PagedSequence(level, new Priorities(level * width, highest), storage, total);
+            byLevel[level] = sequence;
+            sequences.add(sequence);
+        }
+        return sequence;
+    }
+
+    @Override
+    public int count() {
+        return total.count;
+    }
+
+    @Override
+    public long bytes() {
+        return total.bytes;
+    }
+
+    @Override
+    public boolean isStopped() {
+        for (PagedSequence sequence : byLevel) {
+            if (sequence != null && sequence.isStopped()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public long lagBytes() {
+        return total.footprint();
+    }
+
+    @Override
+    public long firstPosition() {
+        return oldest().headPosition();
+    }
+
+    // In and out.
+
+    @Override
+    public QueueEntry newEntry(
+            Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis) {
+        return QueueEntry.of(
+                message, position, expiresAtMillis, message.header().priority(), stamp);
+    }
+
+    @Override
+    public void append(QueueEntry entry) {
+        PagedSequence sequence = sequenceOf(entry.priority());
+        sequence.append(entry);
+        sequence.pageOutDistant();
+    }
+
+    @Override
+    public void restore(QueueEntry entry) {
+        markSeen(entry);
+        sequenceOf(entry.priority()).insert(entry);
+    }
+
+    /** Notes that a message has passed straight through to a consumer. */
+    public void passed(QueueEntry entry) {
+        sequenceOf(entry.priority()).passed(entry);
+    }
+
+    @Override
+    public @Nullable QueueEntry head() {
+        return total.count == 0 ? null : next().head();
+    }
+
+    /** Removes the head, which must be in memory. */
+    public QueueEntry take() {
+        PagedSequence sequence = next();
+        if (isQuorum && !sequence.hasReturns()) {
+            turn = (turn + 1) % TURNS;
+        }
+        return sequence.take();
+    }
+
+    @Override
+    public @Nullable QueueEntry remove(LogListener.Stored stored) {
+        PagedSequence sequence = byLevel[levelOf(stored.message().header().priority())];
+        QueueEntry entry = sequence == null || stored.death() != null ? null : sequence.remove(stored);
+        if (entry != null) {
+            markSeen(entry);
+        }
+        return entry;
+    }
+
+    @Override
+    public void forEachHeld(Consumer<QueueEntry> visitor) {
+        sequences.forEach(sequence -> sequence.forEachHeld(visitor));
+    }
+
+    @Override
+    public void clear(Consumer<QueueEntry> held) {
+        while (total.count > 0) {
+            next().clear(held);
+        }
+    }
+
+    /** The sequence whose turn it is. Only this one reads ahead: two would push each other out of memory. */
+    public PagedSequence next() {
+        for (; top > 0; top--) {
+            PagedSequence highest = byLevel[top];
+            if (highest != null && !highest.isEmpty()) {
+                return isQuorum ? ofQuorum(highest) : highest;
+            }
+        }
+        return lowest;
+    }
+
+    private PagedSequence ofQuorum(PagedSequence urgent) {
+        boolean hasReturns = lowest.hasReturns();
+        if (hasReturns != urgent.hasReturns()) {
+            return hasReturns ? lowest : urgent;
+        }
+        return hasReturns || turn == TURNS - 1 ? oldest() : urgent;
+    }
+
+    /** Of a paged-out head only a lower bound is known. If that wins, the head is loaded and compared again. */
+    private PagedSequence oldest() {
+        PagedSequence oldest = lowest;
+        for (PagedSequence sequence : sequences) {
+            oldest = sequence.headPosition() < oldest.headPosition() ? sequence : oldest;
+        }
+        return oldest;
+    }
+
+    // Expiry: at the head of a classic queue, and at both heads of a quorum queue.
+
+    /**
+     * The sequence whose head is the next to expire; null if none can.
+     *
+     * @param mayLoad whether a paged-out head counts
+     */
+    public @Nullable PagedSequence nextToExpire(long nowMillis, boolean mayLoad) {
+        PagedSequence urgent = isQuorum ? expirable(byLevel[1], mayLoad) : null;
+        PagedSequence other = expirable(isQuorum ? lowest : next(), mayLoad);
+        if (urgent == null || other == null) {
+            return urgent == null ? other : urgent;
+        }
+        return other.headExpiresAtMillis() <= Math.max(nowMillis, urgent.headExpiresAtMillis()) ? other : urgent;
+    }
+
+    private static @Nullable PagedSequence expirable(@Nullable PagedSequence sequence, boolean mayLoad) {
+        return mayLoad || (sequence != null && sequence.head() != null) ? sequence : null;
+    }
+
+    // Paging.
+
+    /** Each sequence with messages gets an equal share of what the queue may keep in memory. */
+    public long share(long keepBytes) {
+        int inUse = 0;
+        for (PagedSequence sequence : sequences) {
+            inUse += sequence.isEmpty() ? 0 : 1;
+        }
+        return keepBytes / Math.max(1, inUse);
+    }
+
+    @Override
+    public void pageOut(long keepBytes) {
+        long share = share(keepBytes);
+        for (PagedSequence sequence : sequences) {
+            sequence.pageOut(share);
+        }
+    }
+
+    @Override
+    public void resume() {
+        sequences.forEach(PagedSequence::resume);
+    }
+
+    @Override
+    public void recover(LogListener.Recovered found) {
+        lowest.seen = Math.min(found.seen(), found.last());
+        for (LogListener.Group group : found.ready()) {
+            if (group.count() > 0) {
+                PagedSequence sequence = sequenceOf(group.priority());
+                sequence.recover(found.first(), found.last(), group);
+                sequence.seen = lowest.seen;
+            }
+        }
+        // The head's expiry must be known. One message is enough: there may be thousands of queues.
+        (isQuorum ? sequences : List.of(next())).forEach(sequence -> sequence.load(1, Long.MAX_VALUE, 0));
+    }
+
+    @Override
+    public void loaded(LogListener.Loaded loaded) {
+        Objects.requireNonNull(byLevel[loaded.ticket()]).loaded(loaded);
+    }
+
+    // Which messages are redelivered when they come from the log.
+
+    @Override
+    public void markSeen(QueueEntry entry) {
+        PagedSequence sequence = sequenceOf(entry.priority());
+        sequence.seen = Math.max(sequence.seen, entry.position());
+        if (sequence != lowest && entry.redelivered() && entry.deliveryCount == 0) {
+            uncountedReturn = Math.max(uncountedReturn, entry.position());
+        }
+    }
+
+    /**
+     * A message that has passed a backlog of lower priority must not make all of that redelivered,
+     * so it counts only if the log could not tell by its delivery count.
+     */
+    @Override
+    public long noteSeen(boolean hasUnacknowledged, long nextPosition) {
+        if (!isQuorum && byLevel.length > 1) {
+            return hasUnacknowledged ? Long.MAX_VALUE : noteSeenByPriority(nextPosition);
+        }
+        PagedSequence urgent = byLevel[byLevel.length - 1];
+        if (urgent == null) {
+            return lowest.seen;
+        } else if (hasUnacknowledged) {
+            return Math.max(lowest.seen, urgent.seen);
+        }
+        return Math.max(lowest.seen, urgent.headPosition() <= uncountedReturn ? uncountedReturn : -1);
+    }
+
+    private long noteSeenByPriority(long nextPosition) {
+        List<QueueEntry> held = new ArrayList<>();
+        long firstUnseen = nextPosition;
+        for (PagedSequence sequence : sequences) {
+            sequence.forEachHeld(held::add);
+            firstUnseen = Math.min(firstUnseen, sequence.firstUnseenPagedOut());
+        }
+        for (QueueEntry entry : held) {
+            firstUnseen = entry.redelivered() ? firstUnseen : Math.min(firstUnseen, entry.position());
+        }
+        for (QueueEntry entry : held) {
+            if (entry.position() >= firstUnseen) {
+                storage.recordReturn(entry);
+            }
+        }
+        return firstUnseen - 1;
+    }
+}

@@ -1,0 +1,54 @@
+package io.jumpmq.broker.queue.backlog;
+
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.metrics.QueueEvent;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a queue asks of its broker. Called on the queue's loop, in the middle of the queue's work: take note and return;
+ * whatever is wanted of the queue in answer has to wait until its call has ended.
+ *
+ * <p>As a {@link ForwardOutput} it takes the dead letters. The log keeps each original until its dead letter is safe.
+ */
+public interface QueueOutput extends ForwardOutput {
+    /** The delivery limit of a quorum queue for which neither an argument nor a policy sets one; {@link Integer#MAX_VALUE}: none. */
+    default int defaultDeliveryLimit() {
+        return Integer.MAX_VALUE;
+    }
+
+    /** Whether the queue has a replica set, so that another leader may replace it without its knowledge. */
+    default boolean isReplicated() {
+        return false;
+    }
+
+    /** A message has died, whatever becomes of it. For those who count. */
+    default void died(DeathReason reason) {}
+
+    /** The queue has discarded a message without dead-lettering it or refusing it to its publisher. */
+    default void dropped(DeathReason reason) {}
+
+    /**
+     * Reserves memory for a load from the log. If that is refused, {@code MessageQueue.tick} is called once memory has been released.
+     *
+     * @param outstandingBytes what the queue holds and cannot page out, with the next message; 0 if the load adds nothing to that
+     */
+    default boolean reserve(long bytes, long outstandingBytes) {
+        return true;
+    }
+
+    /** How much of what is ready the queue may keep in memory now; more would be paged out again. */
+    default long keepBytes() {
+        return Long.MAX_VALUE;
+    }
+
+    /** Null unless the queue holds the messages of a delayed exchange. Asked once, when the queue is created. */
+    default @Nullable DelayOutput delays() {
+        return null;
+    }
+
+    /** An elastic queue has something for the operator's log. */
+    default void report(QueueEvent event) {}
+
+    /** The queue should be deleted. Said once each time it falls out of use; it works on until it is deleted. */
+    void unused(UnusedReason reason);
+}

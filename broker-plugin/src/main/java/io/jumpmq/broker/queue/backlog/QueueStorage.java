@@ -1,0 +1,345 @@
+package io.jumpmq.broker.queue.backlog;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.PendingConfirm;
+import io.jumpmq.broker.queue.log.PublishTicket;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.Sum;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.ArrayDeque;
+import java.util.NavigableSet;
+import org.jspecify.annotations.Nullable;
+
+/** Puts a queue's messages into its log and takes them out again, and accounts for where they are. */
+public final class QueueStorage {
+    private final MessageLog log;
+    private final QueueOutput output;
+    private final boolean isDurable;
+    private final boolean isQuorum;
+    private final boolean hasPriorities;
+
+    /** In the order of their positions. */
+    private final ArrayDeque<PendingConfirm> becomingDurable = new ArrayDeque<>();
+
+    /** The paged-out messages of all pagers. */
+    public final Sum pagedOut = new Sum();
+
+    /** The persistent messages, paged-out ones included. */
+    public final Sum persistent = new Sum();
+
+    private long headerBytes;
+    private long reservedBytes;
+    private boolean hasUnreadable;
+    private boolean logsEverything;
+    private boolean mayPageOut;
+
+    public QueueStorage(QueueSettings settings, MessageLog log, QueueOutput output) {
+        this.log = log;
+        this.output = output;
+        this.isDurable = settings.durable();
+        this.isQuorum = settings.quorum();
+        this.hasPriorities = settings.maxPriority() > 0;
+    }
+
+    public MessageLog log() {
+        return log;
+    }
+
+    /** Size of what the messages in memory have beside their bodies. A header that several share counts for each. */
+    public long headerBytes() {
+        return headerBytes;
+    }
+
+    /** Memory reserved for loads in flight. */
+    public long reservedBytes() {
+        return reservedBytes;
+    }
+
+    // Writing.
+
+    /** Appends a new message to the log if it is persistent, and confirms it once it is safe. */
+    public void store(QueueEntry entry, @Nullable PublishTicket ticket) {
+        if (!isPersistent(entry.message())) {
+            if (logsEverything) {
+                log(entry);
+            }
+            PublishTicket.accept(ticket);
+            return;
+        }
+        entry.logged = true;
+        countPersistent(entry);
+        if (ticket != null) {
+            entry.confirm = new PendingConfirm(entry.position(), ticket);
+            becomingDurable.add(entry.confirm);
+        }
+        if (log.append(entry, true)) {
+            confirm(entry.confirm);
+        }
+    }
+
+    /** Sets whether transient messages are appended too, when they are published or come back as dead letters. */
+    public void setLogsEverything(boolean on) {
+        logsEverything = on;
+    }
+
+    /** Appends a message as transient, unless the log has it. */
+    public void log(QueueEntry entry) {
+        if (!entry.logged) {
+            entry.logged = true;
+            log.append(entry, false);
+            recordDeath(entry);
+        }
+    }
+
+    private boolean isPersistent(Message message) {
+        return isDurable && (isQuorum || message.header().persistent());
+    }
+
+    /** Everything up to and including this position is durable. */
+    public void durable(long position) {
+        while (!becomingDurable.isEmpty() && becomingDurable.element().position() <= position) {
+            becomingDurable.remove().accept();
+        }
+    }
+
+    private void confirm(@Nullable PendingConfirm confirm) {
+        if (confirm != null) {
+            confirm.accept();
+            durable(PendingConfirm.NOTHING);
+        }
+    }
+
+    /** Gives a message in memory a new header, in the log too. */
+    public void annotate(QueueEntry entry, MessageHeader header) {
+        uncountHeaders(entry);
+        entry.annotate(header);
+        countHeaders(entry);
+        if (entry.logged) {
+            log.annotated(entry, entry.persistent);
+        }
+    }
+
+    /** If a stored message has died, notes that in the log, so that it is not delivered after a restart. */
+    public void recordDeath(QueueEntry entry) {
+        DeathReason death = entry.death();
+        if (entry.logged && death != null) {
+            log.died(entry, death);
+        }
+    }
+
+    /** If a stored message is ready again, notes that in the log. With priorities, its position does not tell that after a restart. */
+    void recordReturn(QueueEntry entry) {
+        if (entry.logged && entry.redelivered() && entry.death() == null) {
+            entry.deliveryCount = Math.max(1, entry.deliveryCount);
+            log.returned(entry);
+        }
+    }
+
+    /** A delivered message is ready again. A quorum queue keeps its delivery count in the log. */
+    public void requeued(QueueEntry entry, boolean failed) {
+        mayPageOut = true;
+        if (failed && isQuorum && entry.logged) {
+            log.returned(entry);
+        }
+    }
+
+    // Messages in memory.
+
+    /** A message that could not be paged out has entered a sequence. */
+    public void noteMayPageOut() {
+        mayPageOut = true;
+    }
+
+    /** See {@code MessageQueue.takeMayPageOut}. */
+    public boolean takeMayPageOut() {
+        boolean may = mayPageOut;
+        mayPageOut = false;
+        return may;
+    }
+
+    private void countPersistent(QueueEntry entry) {
+        if (!entry.persistent && isPersistent(entry.message())) {
+            entry.persistent = true;
+            persistent.add(1, entry.bodyBytes());
+        }
+    }
+
+    /** A message stays in memory. */
+    public void countHeaders(QueueEntry entry) {
+        if (!entry.headersCounted) {
+            entry.headersCounted = true;
+            headerBytes += entry.headerBytes();
+        }
+    }
+
+    private void uncountHeaders(QueueEntry entry) {
+        if (entry.headersCounted) {
+            entry.headersCounted = false;
+            headerBytes -= entry.headerBytes();
+        }
+    }
+
+    /** A message no longer counts for the queue, but the log keeps it. */
+    public void release(QueueEntry entry) {
+        if (entry.persistent) {
+            entry.persistent = false;
+            persistent.add(-1, -entry.bodyBytes());
+        }
+        uncountHeaders(entry);
+    }
+
+    /** Undoes {@link #release}. */
+    public void retain(QueueEntry entry) {
+        countPersistent(entry);
+        countHeaders(entry);
+        if (logsEverything) {
+            log(entry);
+        }
+    }
+
+    /** A consumer has taken a message for good, so its publisher need not wait for the log. */
+    public void consumed(QueueEntry entry) {
+        delete(entry);
+        confirm(entry.confirm);
+    }
+
+    /**
+     * The queue has purged, dropped or dead-lettered a message. If it has replicas, the confirm waits until that is safe: a deposed
+     * leader must not confirm what its successor would have kept.
+     */
+    public void discard(QueueEntry entry) {
+        delete(entry);
+        PendingConfirm confirm = entry.confirm;
+        if (confirm != null && confirm.isWaiting() && output.isReplicated()) {
+            log.whenSafe(() -> confirm(confirm));
+        } else {
+            confirm(confirm);
+        }
+    }
+
+    private void delete(QueueEntry entry) {
+        release(entry);
+        entry.setDeath(null);
+        if (entry.logged) {
+            entry.logged = false;
+            log.delete(entry.position());
+        }
+    }
+
+    // Paged-out messages. Each call also updates {@code part}, the sum of one pager.
+
+    /** A message leaves memory; the log gets it if it does not have it. */
+    void pageOut(QueueEntry entry, Sum.PagedOut part) {
+        uncountHeaders(entry);
+        countPersistent(entry);
+        log(entry);
+        if (hasPriorities) {
+            recordReturn(entry);
+        }
+        countPagedOut(1, entry.bodyBytes(), entry.persistent, part);
+    }
+
+    private void countPagedOut(int count, long bytes, boolean arePersistent, Sum.PagedOut part) {
+        pagedOut.add(count, bytes);
+        part.add(count, bytes);
+        if (arePersistent) {
+            part.persistent.add(count, bytes);
+        }
+    }
+
+    /** The log has these messages from before the queue began. */
+    void recovered(LogListener.Group group, Sum.PagedOut part) {
+        countPagedOut(group.count(), group.bytes(), false, part);
+        part.persistent.add(group.persistentCount(), group.persistentBytes());
+        persistent.add(group.persistentCount(), group.persistentBytes());
+    }
+
+    /** See {@link QueueOutput#keepBytes}. */
+    public long keepBytes() {
+        return output.keepBytes();
+    }
+
+    /** See {@link QueueOutput#reserve}. */
+    boolean reserve(long bytes, long outstandingBytes) {
+        boolean isGranted = output.reserve(bytes, outstandingBytes);
+        reservedBytes += isGranted ? bytes : 0;
+        return isGranted;
+    }
+
+    void unreserve(long bytes) {
+        reservedBytes -= bytes;
+    }
+
+    /** A message is in memory again. */
+    void loaded(QueueEntry entry, LogListener.Stored stored, Sum.PagedOut part) {
+        entry.annotated = stored.annotated();
+        entry.logged = true;
+        entry.persistent = isPersistent(stored.message());
+        entry.acquiredCount = stored.deliveryCount();
+        entry.deliveryCount = stored.deliveryCount();
+        entry.setDeath(stored.death());
+        countHeaders(entry);
+        countPagedOut(-1, -entry.bodyBytes(), entry.persistent, part);
+    }
+
+    /** A message cannot be read. The log keeps what is left of it until the queue is purged. */
+    void unreadable(int bodyBytes, Sum.PagedOut part) {
+        hasUnreadable = true;
+        boolean isPersistent = part.persistent.count > 0;
+        countPagedOut(-1, -bodyBytes, isPersistent, part);
+        if (isPersistent) {
+            persistent.add(-1, -bodyBytes);
+        }
+    }
+
+    /** All paged-out messages of a pager are gone. */
+    void dropped(Sum.PagedOut part) {
+        persistent.add(-part.persistent.count, -part.persistent.bytes);
+        part.persistent.add(-part.persistent.count, -part.persistent.bytes);
+        countPagedOut(-part.count, -part.bytes, false, part);
+    }
+
+    /** Whether the log has messages that no entry in memory stands for. */
+    public boolean hasMoreInLog() {
+        return pagedOut.count > 0 || hasUnreadable;
+    }
+
+    /** Deletes all messages below {@code end} from the log, except the spared ones. */
+    public void deleteAll(long end, NavigableSet<Long> spared) {
+        hasUnreadable = false;
+        long from = 0;
+        for (long position : spared) {
+            deleteRange(from, position - 1);
+            from = position + 1;
+        }
+        deleteRange(from, end - 1);
+    }
+
+    private void deleteRange(long first, long last) {
+        if (first <= last) {
+            log.deleteAll(first, last);
+        }
+    }
+
+    /** Deletes the queue from the log. Its publishers are confirmed: nothing can be lost any more. */
+    public void deleteQueue() {
+        if (isDurable || log.loads()) {
+            log.deleteQueue();
+        }
+        durable(Long.MAX_VALUE);
+        abandon();
+    }
+
+    /** The queue has forgotten its messages. Publishers that still wait cannot be confirmed. */
+    public void abandon() {
+        persistent.add(-persistent.count, -persistent.bytes);
+        headerBytes = 0;
+        reservedBytes = 0;
+        becomingDurable.forEach(PendingConfirm::abandon);
+        becomingDurable.clear();
+    }
+}

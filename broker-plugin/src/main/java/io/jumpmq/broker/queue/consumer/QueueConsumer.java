@@ -1,0 +1,154 @@
+package io.jumpmq.broker.queue.consumer;
+
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.MemberOptions;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A consumer of one queue, and how much it may be sent. Whoever creates it hands it to {@code MessageQueue.add}; from
+ * then on the queue's loop alone touches what changes in it.
+ *
+ * <p>Three brakes can hold it back: its prefetch limit, its output window, and its credit (see
+ * {@link #needsCredit}). A consumer that is held back when its turn comes loses it; when the brake is off it lines up at
+ * the end.
+ */
+public final class QueueConsumer {
+    /** A group of consumers that a dispatcher treats as one. */
+    public interface Member {}
+
+    /** A window that no bytes in flight can open again. */
+    private static final int SHUT_WINDOW = Integer.MIN_VALUE / 2;
+
+    private ConsumerEndpoint endpoint;
+    private final String tag;
+    private final boolean noAck;
+    private final boolean exclusive;
+    private final int priority;
+    private final MemberOptions options;
+
+    public int prefetch;
+    public boolean needsCredit;
+
+    /** Delivered and not yet acknowledged or returned. */
+    public int unacknowledged;
+
+    /** What may still be sent before the connection has written some; below 0 after a message larger than the rest. */
+    public int windowBytes = QueuePort.WINDOW_BYTES;
+
+    /** How many messages it may still be delivered, if it {@linkplain #needsCredit needs} credit for each. */
+    public int credit;
+
+    /** Whether its channel was told that a message waits for credit, and has not given any since. */
+    public boolean wantsCredit;
+
+    // Its place among those that are served in turn: see RoundRobin.
+    public RoundRobin.@Nullable Rank rank;
+
+    @Nullable QueueConsumer previous;
+
+    @Nullable QueueConsumer next;
+
+    boolean inRotation;
+
+    /** Its member of an elastic queue, also after it has left. */
+    public @Nullable Member member;
+
+    public boolean standsBy;
+
+    /** A consumer that no queue knows yet. */
+    public QueueConsumer(ConsumerEndpoint endpoint, Subscription terms) {
+        this.endpoint = endpoint;
+        this.tag = terms.tag();
+        this.noAck = terms.noAck();
+        this.exclusive = terms.exclusive();
+        this.prefetch = terms.prefetch();
+        this.needsCredit = terms.needsCredit();
+        this.priority = terms.priority();
+        this.options = terms.member();
+    }
+
+    /** The same, from the parts of a {@link Subscription} without member options. */
+    public QueueConsumer(
+            ConsumerEndpoint endpoint,
+            String tag,
+            boolean noAck,
+            boolean exclusive,
+            int prefetch,
+            boolean needsCredit,
+            int priority) {
+        this(endpoint, new Subscription(tag, noAck, exclusive, prefetch, needsCredit, priority));
+    }
+
+    public ConsumerEndpoint endpoint() {
+        return endpoint;
+    }
+
+    public String tag() {
+        return tag;
+    }
+
+    public boolean noAck() {
+        return noAck;
+    }
+
+    public boolean exclusive() {
+        return exclusive;
+    }
+
+    public int prefetch() {
+        return prefetch;
+    }
+
+    public int priority() {
+        return priority;
+    }
+
+    public MemberOptions options() {
+        return options;
+    }
+
+    /** Whether it gets nothing from its elastic queue: another consumer of its member is active, or that owns no bucket. Any thread. */
+    public boolean standsBy() {
+        return standsBy;
+    }
+
+    /** How many messages it has that it did not acknowledge yet. On the queue's loop. */
+    public int unacknowledged() {
+        return unacknowledged;
+    }
+
+    /** Stops deliveries until {@code MessageQueue.reattach}. On the queue's loop. */
+    public void suspend() {
+        windowBytes = SHUT_WINDOW;
+    }
+
+    /** Starts anew behind another endpoint, with a full window and without credit. */
+    public void reattach(ConsumerEndpoint newEndpoint, Subscription terms) {
+        endpoint = newEndpoint;
+        prefetch = terms.prefetch();
+        needsCredit = terms.needsCredit();
+        windowBytes = QueuePort.WINDOW_BYTES;
+        credit = 0;
+        wantsCredit = false;
+    }
+
+    /** Whether it has room for a message; if it has to ask for credit, then its turn is the time to ask. */
+    public boolean hasRoom() {
+        return windowBytes > 0 && !wantsCredit && (noAck || prefetch == 0 || unacknowledged < prefetch);
+    }
+
+    /** Whether it takes a message now that its turn has come. If it only lacks credit, it asks for some. */
+    public boolean takesTurn() {
+        if (hasRoom() && needsCredit && credit == 0) {
+            wantsCredit = true;
+            endpoint.wantsCredit(this);
+        }
+        return hasRoom();
+    }
+
+    @Override
+    public String toString() {
+        return "consumer '" + tag + "'";
+    }
+}

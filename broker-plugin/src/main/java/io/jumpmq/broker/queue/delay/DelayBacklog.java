@@ -1,0 +1,165 @@
+package io.jumpmq.broker.queue.delay;
+
+import io.jumpmq.broker.message.Delay;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.DelayOutput;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stats.Sum;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Stamp;
+import java.util.Comparator;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The pending messages of a delayed exchange, by due time and then by position. An entry's {@link QueueEntry#expiresAtMillis} is its
+ * due time, so the log stores and replicates that like any expiry. A message counts until its destinations have confirmed it.
+ */
+public final class DelayBacklog implements Backlog {
+    private static final Comparator<QueueEntry> BY_DUE_TIME =
+            Comparator.comparingLong(QueueEntry::expiresAtMillis).thenComparingLong(QueueEntry::position);
+
+    private final DelayOutput delays;
+    private final Sum total;
+    private final DelayPaging paging;
+
+    private final TreeSet<QueueEntry> resident = new TreeSet<>(BY_DUE_TIME);
+    private long residentBytes;
+
+    /** @param total counts its messages, and those that were taken and are still being forwarded */
+    public DelayBacklog(QueueStorage storage, DelayOutput delays, Sum total) {
+        this.total = total;
+        this.delays = delays;
+        this.paging = new DelayPaging(storage, total, this::keep);
+    }
+
+    @Override
+    public int count() {
+        return total.count;
+    }
+
+    @Override
+    public long bytes() {
+        return total.bytes;
+    }
+
+    @Override
+    public long lagBytes() {
+        return 0;
+    }
+
+    @Override
+    public boolean isStopped() {
+        return paging.isStopped();
+    }
+
+    @Override
+    public @Nullable QueueEntry head() {
+        return resident.isEmpty() || paging.mayPrecede(resident.first()) ? null : resident.first();
+    }
+
+    /** When the first message is due; {@link QueueEntry#NEVER} if there is none, or the log's answer has to come first. */
+    long nextDueMillis() {
+        QueueEntry head = head();
+        return head == null ? paging.nextDueMillis() : head.expiresAtMillis();
+    }
+
+    @Override
+    public long firstPosition() {
+        return total.count == 0 ? Long.MAX_VALUE : 0;
+    }
+
+    /** The message's own time to live starts in its destination. */
+    @Override
+    public QueueEntry newEntry(
+            Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis) {
+        long dueMillis = delays.wallMillis() + Delay.millis(message) + 1; // The clock rounds down.
+        return QueueEntry.of(message, position, dueMillis, 0, stamp);
+    }
+
+    @Override
+    public void append(QueueEntry entry) {
+        total.add(1, entry.bodyBytes());
+        keep(entry);
+    }
+
+    private void keep(QueueEntry entry) {
+        resident.add(entry);
+        residentBytes += entry.footprint();
+    }
+
+    /** Takes the {@link #head}, which must be in memory, for its release. */
+    QueueEntry take() {
+        QueueEntry entry = Objects.requireNonNull(resident.pollFirst());
+        residentBytes -= entry.footprint();
+        return entry;
+    }
+
+    /** Loads paged-out messages that are due, unless a load is in flight. */
+    void load(long wallMillis, long keepBytes) {
+        paging.load(wallMillis, keepBytes);
+    }
+
+    @Override
+    public void forEachHeld(Consumer<QueueEntry> visitor) {
+        resident.forEach(visitor);
+    }
+
+    @Override
+    public void clear(Consumer<QueueEntry> held) {
+        while (!resident.isEmpty()) {
+            QueueEntry entry = take();
+            total.add(-1, -entry.bodyBytes());
+            held.accept(entry);
+        }
+        paging.clear();
+    }
+
+    @Override
+    public void pageOut(long keepBytes) {
+        while (residentBytes > keepBytes) {
+            QueueEntry last = Objects.requireNonNull(resident.pollLast());
+            residentBytes -= last.footprint();
+            paging.pageOut(last);
+        }
+    }
+
+    @Override
+    public void resume() {
+        paging.resume();
+    }
+
+    @Override
+    public void recover(LogListener.Recovered found) {
+        paging.recover(found);
+    }
+
+    @Override
+    public void loaded(LogListener.Loaded loaded) {
+        paging.loaded(loaded);
+    }
+
+    // A holding queue has no consumers, so nothing is delivered, claimed or returned.
+
+    @Override
+    public void restore(QueueEntry entry) {
+        throw new IllegalStateException("a holding queue has no deliveries");
+    }
+
+    @Override
+    public @Nullable QueueEntry remove(LogListener.Stored stored) {
+        return null;
+    }
+
+    @Override
+    public void markSeen(QueueEntry entry) {}
+
+    @Override
+    public long noteSeen(boolean hasUnacknowledged, long nextPosition) {
+        return -1;
+    }
+}

@@ -1,0 +1,114 @@
+package io.jumpmq.broker.queue.delay;
+
+import io.jumpmq.broker.queue.backlog.DelayOutput;
+import io.jumpmq.broker.queue.backlog.QueueLimits;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.Deliveries;
+import io.jumpmq.broker.queue.delivery.Feed;
+import io.jumpmq.broker.queue.forward.Forwarding;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import org.jspecify.annotations.Nullable;
+
+/** Hands the messages of a {@link DelayBacklog} to {@link Forwarding} when they are due. */
+public final class DelayFeed implements Feed {
+    /** Timers do not follow the system clock, so the feed reads that at least this often while messages are pending. */
+    private static final long CLOCK_CHECK_MILLIS = 1_000;
+
+    private final DelayBacklog pending;
+    private final DelayOutput delays;
+    private final QueueOutput output;
+    private final QueueLimits limits;
+    private final Forwarding forwarding;
+    private long deadlineMillis = QueueEntry.NEVER;
+
+    public DelayFeed(
+            QueueSettings settings,
+            DelayBacklog pending,
+            Forwarding forwarding,
+            DelayOutput delays,
+            QueueOutput output) {
+        this.forwarding = forwarding;
+        this.limits = new QueueLimits(settings);
+        this.pending = pending;
+        this.delays = delays;
+        this.output = output;
+    }
+
+    @Override
+    public void deliver(Deliveries deliveries, long nowMillis) {
+        release(nowMillis);
+    }
+
+    @Override
+    public void followUp(Deliveries deliveries, long nowMillis) {
+        release(nowMillis);
+    }
+
+    @Override
+    public long nextDeadline() {
+        return deadlineMillis;
+    }
+
+    private void release(long nowMillis) {
+        deadlineMillis = QueueLimits.later(nowMillis, releaseDue());
+    }
+
+    /** Returns how long to wait for the next message; {@link QueueEntry#NEVER} if another event continues the work. */
+    private long releaseDue() {
+        long wallMillis = delays.wallMillis();
+        long dueMillis = pending.nextDueMillis();
+        for (; dueMillis <= wallMillis; dueMillis = pending.nextDueMillis()) {
+            if (!delays.hasCredit()) {
+                return QueueEntry.NEVER;
+            } else if (pending.head() == null) {
+                pending.load(wallMillis, output.keepBytes());
+            } else {
+                forwarding.send(pending.take(), true);
+            }
+        }
+        return dueMillis == QueueEntry.NEVER ? dueMillis : Math.min(CLOCK_CHECK_MILLIS, dueMillis - wallMillis);
+    }
+
+    @Override
+    public QueueLimits limits() {
+        return limits;
+    }
+
+    // No policy applies to a holding queue, and it has no consumers.
+
+    @Override
+    public void adopt(QueueSettings settings, long nowMillis) {}
+
+    @Override
+    public void dropOverflow() {}
+
+    @Override
+    public void dropExpired(long nowMillis) {}
+
+    @Override
+    public @Nullable QueueConsumer passThrough(QueueEntry entry) {
+        return null;
+    }
+
+    @Override
+    public @Nullable QueueEntry fetch(long nowMillis) {
+        return null;
+    }
+
+    @Override
+    public boolean awaitsLoad(boolean accumulates, long nowMillis) {
+        return false;
+    }
+
+    @Override
+    public boolean isLoading() {
+        return false;
+    }
+
+    @Override
+    public boolean isLoadingFor(QueueConsumer consumer) {
+        return false;
+    }
+}

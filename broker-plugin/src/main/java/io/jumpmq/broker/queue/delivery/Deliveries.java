@@ -1,0 +1,225 @@
+package io.jumpmq.broker.queue.delivery;
+
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Hands a queue's ready messages to consumers and gets, and keeps them until they are settled. */
+public final class Deliveries implements Claimable {
+    private final Backlog ready;
+    private final Feed feed;
+    private final UnackedMessages unacked;
+    private final Consumers consumers;
+    private final DeadLettering deadLetters;
+    private final QueueStorage storage;
+    private final QueueCounters counters;
+
+    public Deliveries(
+            Backlog ready,
+            Feed feed,
+            UnackedMessages unacked,
+            Consumers consumers,
+            DeadLettering deadLetters,
+            QueueStorage storage,
+            QueueCounters counters) {
+        this.ready = ready;
+        this.feed = feed;
+        this.unacked = unacked;
+        this.consumers = consumers;
+        this.deadLetters = deadLetters;
+        this.storage = storage;
+        this.counters = counters;
+    }
+
+    // Handing out.
+
+    public void deliverReady(long nowMillis) {
+        feed.deliver(this, nowMillis);
+    }
+
+    /** Delivers a message that is not in the backlog. */
+    public void deliver(QueueConsumer consumer, QueueEntry entry) {
+        consumer.windowBytes -= entry.message().footprint();
+        if (consumer.needsCredit) {
+            consumer.credit--;
+        }
+        if (consumer.noAck()) {
+            counters.deliveredNoAck++;
+        } else {
+            counters.delivered++;
+        }
+        Delivery delivery = handOut(entry, consumer, consumer.noAck());
+        consumers.served(consumer);
+        consumer.endpoint().deliver(consumer, delivery);
+    }
+
+    public @Nullable Delivery get(boolean noAck, long nowMillis) {
+        QueueEntry entry = feed.fetch(nowMillis);
+        if (entry == null) {
+            counters.getEmpty++;
+            return null;
+        } else if (noAck) {
+            counters.gotNoAck++;
+        } else {
+            counters.got++;
+        }
+        return handOut(entry, null, noAck);
+    }
+
+    private Delivery handOut(QueueEntry entry, @Nullable QueueConsumer consumer, boolean noAck) {
+        if (entry.redelivered()) {
+            counters.redelivered++;
+        }
+        ready.markSeen(entry);
+        int attempt = 0;
+        if (noAck) {
+            storage.consumed(entry);
+        } else {
+            attempt = hold(entry, consumer);
+        }
+        return entry.delivery(attempt);
+    }
+
+    /** Keeps an entry until it is settled, and returns the attempt. The consumer is null if it counts against no prefetch limit. */
+    private int hold(QueueEntry entry, @Nullable QueueConsumer consumer) {
+        attach(entry, consumer);
+        storage.countHeaders(entry);
+        feed.held(entry, consumer);
+        return unacked.add(entry);
+    }
+
+    private static void attach(QueueEntry entry, @Nullable QueueConsumer consumer) {
+        entry.consumer = consumer;
+        if (consumer != null) {
+            consumer.unacknowledged++;
+        }
+    }
+
+    /** Frees the entry's prefetch slot. */
+    private void detach(QueueEntry entry) {
+        QueueConsumer consumer = entry.consumer;
+        if (consumer != null) {
+            consumer.unacknowledged--;
+            entry.consumer = null;
+        }
+        consumers.resume(consumer);
+    }
+
+    // Claims.
+
+    @Override
+    public int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer) {
+        QueueEntry entry = ready.remove(stored);
+        return entry == null ? Resumed.REFUSED : hold(entry, consumer);
+    }
+
+    @Override
+    public int keep(Delivery delivery, @Nullable QueueConsumer consumer) {
+        QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
+        if (entry == null) {
+            return feed.keepBucket(delivery);
+        } else if (entry.consumer != consumer) {
+            detach(entry);
+            attach(entry, consumer);
+        }
+        return unacked.add(entry);
+    }
+
+    @Override
+    public int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer) {
+        return feed.holdBucket(claim, consumer);
+    }
+
+    // Settling. A delivery that is not outstanding is ignored.
+
+    public void acknowledge(Delivery delivery, long nowMillis) {
+        QueueEntry entry = take(delivery);
+        if (entry != null) {
+            counters.acknowledged++;
+            storage.consumed(entry);
+        }
+        deliverAfter(delivery, entry, nowMillis);
+    }
+
+    /** Delivers if settling has freed anything: a message, or only its bucket. */
+    private void deliverAfter(Delivery settled, @Nullable QueueEntry entry, long nowMillis) {
+        if (entry != null || Resumed.holdsBucketOnly(settled.attempt())) {
+            deliverReady(nowMillis);
+        }
+    }
+
+    public void defer(Delivery delivery, long nowMillis) {
+        QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
+        if (entry != null) {
+            detach(entry);
+            deliverReady(nowMillis);
+        }
+    }
+
+    /** The first in the queue dies first. */
+    public void reject(List<Delivery> deliveries, long nowMillis) {
+        for (Delivery delivery : deliveries.stream()
+                .sorted(Comparator.comparingLong(Delivery::position))
+                .toList()) {
+            QueueEntry entry = take(delivery);
+            if (entry != null) {
+                deadLetters.die(entry, DeathReason.REJECTED);
+            }
+            deliverAfter(delivery, entry, nowMillis);
+        }
+    }
+
+    /**
+     * Puts messages back in their places, and delivers only once all are there.
+     *
+     * @param failed whether the deliveries count towards the limit
+     */
+    public void requeue(List<Delivery> deliveries, boolean failed, long deliveryLimit, long nowMillis) {
+        for (Delivery delivery : deliveries) {
+            QueueEntry entry = take(delivery);
+            if (entry == null) {
+                continue;
+            }
+            entry.acquiredCount = Math.max(0, entry.acquiredCount) + 1;
+            entry.deliveryCount += failed ? 1 : 0;
+            if (entry.deliveryCount > deliveryLimit) {
+                deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);
+            } else {
+                ready.restore(entry);
+                storage.requeued(entry, failed);
+            }
+        }
+        feed.dropOverflow();
+        deliverReady(nowMillis);
+    }
+
+    public void annotate(Delivery delivery, MessageHeader header) {
+        QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
+        if (entry != null) {
+            storage.annotate(entry, header);
+        }
+    }
+
+    private @Nullable QueueEntry take(Delivery delivery) {
+        QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
+        if (entry == null) {
+            feed.releaseBucket(delivery);
+        } else {
+            detach(entry);
+            feed.settled(entry);
+        }
+        return entry;
+    }
+}

@@ -1,0 +1,26 @@
+package io.jumpmq.broker.queue.delivery;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Chooses the consumer for each message of one queue. */
+public interface Dispatcher {
+    void add(QueueConsumer consumer);
+
+    /** Removes consumers that were added. */
+    void remove(List<QueueConsumer> leaving);
+
+    /** The consumer that is to get this message; null if none can take it now. */
+    @Nullable QueueConsumer next(QueueEntry entry);
+
+    /** The consumer got the message for which it was chosen. */
+    void served(QueueConsumer consumer);
+
+    /** The consumer may be able to take messages again; null if a fetched message was settled. */
+    void resume(@Nullable QueueConsumer consumer);
+
+    /** The only consumer that is served; null if all are. */
+    @Nullable QueueConsumer active();
+}

@@ -1,0 +1,82 @@
+package io.jumpmq.broker.queue.delivery;
+
+import io.jumpmq.broker.queue.backlog.QueueLimits;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which message leaves a {@code Backlog} next, and for which consumer. It drops what is expired or over the length limit, and
+ * loads what is paged out.
+ */
+public interface Feed {
+    void adopt(QueueSettings settings, long nowMillis);
+
+    QueueLimits limits();
+
+    /** Drops the oldest messages while the queue is over its length limit. */
+    void dropOverflow();
+
+    /**
+     * Drops expired messages from the head; one behind another message waits until it gets there. Paged-out messages are not loaded
+     * for this while dead letters wait, because the log is read faster than these are written.
+     */
+    void dropExpired(long nowMillis);
+
+    /** When it has something to do; {@link Long#MAX_VALUE}: never. */
+    long nextDeadline();
+
+    /** The consumer to which a new message passes straight through; null if it has to wait. */
+    @Nullable QueueConsumer passThrough(QueueEntry entry);
+
+    /** Delivers until no consumer can take a message. */
+    void deliver(Deliveries deliveries, long nowMillis);
+
+    /** Messages were appended, fetched or dropped, or the settings have changed: does what consumers need after that. */
+    void followUp(Deliveries deliveries, long nowMillis);
+
+    /** Removes the message for a get; null if there is none in memory. */
+    @Nullable QueueEntry fetch(long nowMillis);
+
+    /** See {@code MessageQueue.awaitsLoad}. */
+    boolean awaitsLoad(boolean accumulates, long nowMillis);
+
+    /** Whether a load is in flight that a get waits for. */
+    boolean isLoading();
+
+    /** Whether a load is in flight that brings a message for this consumer. */
+    boolean isLoadingFor(QueueConsumer consumer);
+
+    // Only an elastic queue needs the rest: its buckets have holders, and its members outlast a leader.
+
+    /** A message is out until it is settled. The consumer is null if it counts against no prefetch limit. */
+    default void held(QueueEntry entry, @Nullable QueueConsumer consumer) {}
+
+    default void settled(QueueEntry entry) {}
+
+    /** See {@link Claimable#holdBucket}. */
+    default int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer) {
+        return Resumed.GONE;
+    }
+
+    /** As {@link Claimable#keep}, for an attempt from {@link #holdBucket}. */
+    default int keepBucket(Delivery delivery) {
+        return Resumed.REFUSED;
+    }
+
+    /** Settles an attempt from {@link #holdBucket}. Ignores any other. */
+    default void releaseBucket(Delivery delivery) {}
+
+    /** Continues from the table that an earlier leader has saved. */
+    default void restoreTable(byte[] table) {}
+
+    /** Saves the table now, because the queue stops. */
+    default void saveTable() {}
+
+    /** The queue was deleted or abandoned. */
+    default void close() {}
+}

@@ -1,0 +1,157 @@
+package io.jumpmq.broker.queue.delivery;
+
+import io.jumpmq.broker.queue.backlog.PagedSequence;
+import io.jumpmq.broker.queue.backlog.Pager;
+import io.jumpmq.broker.queue.backlog.PriorityBacklog;
+import io.jumpmq.broker.queue.backlog.QueueLimits;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import org.jspecify.annotations.Nullable;
+
+/** Feeds all consumers from the head of a {@link PriorityBacklog}. Their {@link Dispatcher} chooses one for each message. */
+public final class HeadFeed implements Feed {
+    private final PriorityBacklog ready;
+    private final Consumers consumers;
+    private final UnackedMessages unacked;
+    private final DeadLettering deadLetters;
+    private final QueueStorage storage;
+    private final QueueOutput output;
+    private QueueLimits limits;
+
+    public HeadFeed(
+            QueueSettings settings,
+            PriorityBacklog ready,
+            Consumers consumers,
+            UnackedMessages unacked,
+            DeadLettering deadLetters,
+            QueueStorage storage,
+            QueueOutput output) {
+        this.limits = new QueueLimits(settings);
+        this.ready = ready;
+        this.consumers = consumers;
+        this.unacked = unacked;
+        this.deadLetters = deadLetters;
+        this.storage = storage;
+        this.output = output;
+    }
+
+    @Override
+    public void adopt(QueueSettings settings, long nowMillis) {
+        limits = new QueueLimits(settings);
+    }
+
+    @Override
+    public QueueLimits limits() {
+        return limits;
+    }
+
+    @Override
+    public void dropOverflow() {
+        while (limits.requireDrop(ready.count(), ready.bytes())) {
+            if (ready.head() == null) {
+                load(ready.next(), deadLetters.isBehind());
+                return;
+            }
+            deadLetters.die(ready.take(), DeathReason.MAXLEN);
+        }
+    }
+
+    @Override
+    public void dropExpired(long nowMillis) {
+        while (ready.count() > 0) {
+            PagedSequence first = ready.nextToExpire(nowMillis, !deadLetters.isBehind());
+            if (first == null || first.headExpiresAtMillis() > nowMillis) {
+                return;
+            } else if (first.head() != null) {
+                deadLetters.die(first.take(), DeathReason.EXPIRED);
+            } else {
+                load(first, true);
+            }
+        }
+    }
+
+    @Override
+    public long nextDeadline() {
+        PagedSequence first = ready.nextToExpire(Long.MIN_VALUE, !deadLetters.isBehind());
+        return first == null ? QueueEntry.NEVER : first.headExpiresAtMillis();
+    }
+
+    @Override
+    public @Nullable QueueConsumer passThrough(QueueEntry entry) {
+        QueueConsumer consumer = ready.count() == 0 ? consumers.next(entry) : null;
+        if (consumer != null) {
+            ready.passed(entry);
+        }
+        return consumer;
+    }
+
+    @Override
+    public void deliver(Deliveries deliveries, long nowMillis) {
+        boolean hasDelivered = false;
+        for (QueueEntry next = next(nowMillis); next != null; next = next(nowMillis)) {
+            QueueConsumer consumer = consumers.next(next);
+            if (consumer == null) {
+                break;
+            }
+            deliveries.deliver(consumer, ready.take());
+            hasDelivered = true;
+        }
+        readAhead(hasDelivered);
+        consumers.endDrains(this);
+    }
+
+    @Override
+    public void followUp(Deliveries deliveries, long nowMillis) {
+        readAhead(false);
+    }
+
+    @Override
+    public @Nullable QueueEntry fetch(long nowMillis) {
+        return next(nowMillis) == null ? null : ready.take();
+    }
+
+    @Override
+    public boolean isLoading() {
+        return ready.next().isHeadComing();
+    }
+
+    @Override
+    public boolean isLoadingFor(QueueConsumer consumer) {
+        return isLoading();
+    }
+
+    /** The next message that has not expired; null if none is ready, or it is paged out. */
+    private @Nullable QueueEntry next(long nowMillis) {
+        dropExpired(nowMillis);
+        return ready.head();
+    }
+
+    @Override
+    public boolean awaitsLoad(boolean accumulates, long nowMillis) {
+        if (next(nowMillis) != null || ready.count() == 0) {
+            return false;
+        }
+        load(ready.next(), accumulates);
+        return !ready.next().isStopped();
+    }
+
+    /** Loads the head for consumers, and more only while they take messages: otherwise loading and paging out could alternate forever. */
+    private void readAhead(boolean hasDelivered) {
+        if (consumers.count() > 0
+                && storage.pagedOut.count > 0
+                && ready.next().isRunningLow()
+                && (hasDelivered || ready.head() == null)) {
+            load(ready.next(), true);
+        }
+    }
+
+    private void load(PagedSequence sequence, boolean accumulates) {
+        long outstanding = unacked.bytes() + storage.headerBytes() + deadLetters.indexBytes() + sequence.nextBytes();
+        sequence.load(Pager.MAX_LOAD_MESSAGES, ready.share(output.keepBytes()), accumulates ? outstanding : 0);
+    }
+}

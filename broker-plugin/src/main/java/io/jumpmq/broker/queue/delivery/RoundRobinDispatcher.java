@@ -1,0 +1,56 @@
+package io.jumpmq.broker.queue.delivery;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.consumer.RoundRobin;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Serves all consumers in turn, those of the highest priority first. */
+public final class RoundRobinDispatcher implements Dispatcher {
+    /** A consumer that fills up and has capacity again before its next turn keeps that turn. */
+    private final RoundRobin turns = new RoundRobin();
+
+    private @Nullable QueueConsumer exclusive;
+
+    @Override
+    public void add(QueueConsumer consumer) {
+        exclusive = consumer.exclusive() ? consumer : null;
+        turns.enter(consumer);
+        resume(consumer);
+    }
+
+    @Override
+    public void remove(List<QueueConsumer> leaving) {
+        leaving.forEach(turns::exit);
+        exclusive = leaving.contains(exclusive) ? null : exclusive;
+    }
+
+    @Override
+    public @Nullable QueueConsumer next(QueueEntry entry) {
+        QueueConsumer consumer = turns.first();
+        while (consumer != null && !consumer.takesTurn()) {
+            turns.leave(consumer);
+            consumer = turns.first();
+        }
+        return consumer;
+    }
+
+    @Override
+    public void served(QueueConsumer consumer) {
+        turns.leave(consumer);
+        turns.join(consumer);
+    }
+
+    @Override
+    public void resume(@Nullable QueueConsumer consumer) {
+        if (consumer != null && consumer.hasRoom()) {
+            turns.join(consumer);
+        }
+    }
+
+    @Override
+    public @Nullable QueueConsumer active() {
+        return exclusive;
+    }
+}

@@ -1,0 +1,73 @@
+package io.jumpmq.broker.queue.delivery;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Serves one consumer, until it leaves or, in a quorum queue, one of higher priority takes over. */
+public final class SingleActiveDispatcher implements Dispatcher {
+    private final boolean allowsTakeover;
+
+    /** In the order in which they came. */
+    private final List<QueueConsumer> all = new ArrayList<>();
+
+    private @Nullable QueueConsumer active;
+
+    /** Outranks the active consumer, and takes over when that has settled everything. So two never work at once, and order holds. */
+    private @Nullable QueueConsumer challenger;
+
+    public SingleActiveDispatcher(boolean allowsTakeover) {
+        this.allowsTakeover = allowsTakeover;
+    }
+
+    @Override
+    public void add(QueueConsumer consumer) {
+        all.add(consumer);
+        choose();
+    }
+
+    @Override
+    public void remove(List<QueueConsumer> leaving) {
+        all.removeAll(leaving);
+        active = leaving.contains(active) ? null : active;
+        choose();
+    }
+
+    /** The best consumer is the first of those with the highest priority. */
+    private void choose() {
+        QueueConsumer best = null;
+        for (QueueConsumer consumer : all) {
+            best = best == null || consumer.priority() > best.priority() ? consumer : best;
+        }
+        QueueConsumer current = active == null ? best : active;
+        active = current;
+        challenger =
+                allowsTakeover && best != null && current != null && best.priority() > current.priority() ? best : null;
+        resume(current);
+    }
+
+    @Override
+    public @Nullable QueueConsumer next(QueueEntry entry) {
+        return challenger == null && active != null && active.takesTurn() ? active : null;
+    }
+
+    @Override
+    public void served(QueueConsumer consumer) {
+        // It stays active.
+    }
+
+    @Override
+    public void resume(@Nullable QueueConsumer consumer) {
+        if (challenger != null && active != null && active.unacknowledged == 0) {
+            active = challenger;
+            challenger = null;
+        }
+    }
+
+    @Override
+    public @Nullable QueueConsumer active() {
+        return active;
+    }
+}

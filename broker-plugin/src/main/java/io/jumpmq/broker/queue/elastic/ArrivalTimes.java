@@ -1,0 +1,58 @@
+package io.jumpmq.broker.queue.elastic;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Tells about when the message at a position arrived, without a time in each message. It keeps a sample for each second, and thins out
+ * the older ones so that the error stays a small part of the age.
+ */
+public final class ArrivalTimes {
+    private static final long STEP_MILLIS = 1_000;
+    private static final int MAX_SAMPLES = 256;
+
+    private record Sample(long position, long millis) {}
+
+    private final List<Sample> samples = new ArrayList<>();
+    private long nextMillis = Long.MIN_VALUE;
+
+    /** The queue runs. Messages that it has recovered count from the first such call. */
+    public void start(long nowMillis) {
+        if (samples.isEmpty()) {
+            samples.add(new Sample(-1, nowMillis));
+        }
+    }
+
+    /** A message arrives. Positions must ascend. */
+    public void note(long position, long nowMillis) {
+        if (nowMillis >= nextMillis) {
+            nextMillis = nowMillis + STEP_MILLIS;
+            samples.add(new Sample(position, nowMillis));
+            if (samples.size() > MAX_SAMPLES) {
+                samples.remove(leastUseful(nowMillis));
+            }
+        }
+    }
+
+    private int leastUseful(long nowMillis) {
+        int least = 1;
+        for (int i = 2; i < samples.size() - 1; i++) {
+            least = errorWithout(i, nowMillis) < errorWithout(least, nowMillis) ? i : least;
+        }
+        return least;
+    }
+
+    private double errorWithout(int index, long nowMillis) {
+        long before = samples.get(index - 1).millis;
+        return (double) (samples.get(index + 1).millis - before) / Math.max(1, nowMillis - before);
+    }
+
+    /** How long ago a message arrived. */
+    public long ageMillis(long position, long nowMillis) {
+        int index = samples.size() - 1;
+        while (index > 0 && samples.get(index).position > position) {
+            index--;
+        }
+        return index < 0 ? 0 : nowMillis - samples.get(index).millis;
+    }
+}

@@ -1,0 +1,166 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.Pager;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.stats.Sum;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Stamp;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** An elastic queue's ready messages, in one {@link BucketLine} for each bucket. Priorities play no part: they would reorder a key. */
+public final class BucketBacklog implements Backlog {
+    final Buckets buckets;
+    public final ElasticMembers members;
+    final Pager pager;
+    final BucketPaging paging;
+    final BucketLoads loads;
+    final KeySpread keys;
+    final ArrivalTimes arrivals = new ArrivalTimes();
+    private final Sum total = new Sum();
+
+    public BucketBacklog(ElasticSettings settings, QueueStorage storage, QueueOutput output) {
+        this.buckets = new Buckets(settings);
+        this.members = new ElasticMembers(settings, buckets, storage.log(), output);
+        this.pager = new Pager(0, storage, total);
+        this.paging = new BucketPaging(buckets, pager);
+        this.loads = new BucketLoads(buckets, paging, pager, output);
+        this.keys = new KeySpread(settings, output::report);
+    }
+
+    @Override
+    public int count() {
+        return total.count;
+    }
+
+    @Override
+    public long bytes() {
+        return total.bytes;
+    }
+
+    @Override
+    public long lagBytes() {
+        return total.count == 0 ? 0 : members.commonLag() * (Message.OVERHEAD_BYTES + total.bytes / total.count);
+    }
+
+    @Override
+    public boolean isStopped() {
+        return pager.isStopped();
+    }
+
+    @Override
+    public @Nullable QueueEntry head() {
+        BucketLine oldest = buckets.oldest();
+        return oldest == null ? null : oldest.head();
+    }
+
+    @Override
+    public long firstPosition() {
+        return buckets.byAge.firstPosition();
+    }
+
+    @Override
+    public QueueEntry newEntry(
+            Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis) {
+        arrivals.note(position, nowMillis);
+        return new BucketEntry(message, position, expiresAtMillis, stamp, keys.bucketOf(message, nowMillis));
+    }
+
+    @Override
+    public void append(QueueEntry entry) {
+        BucketLine line = buckets.line(entry.bucket());
+        total.add(1, entry.bodyBytes());
+        paging.hold(line, (BucketEntry) entry);
+        buckets.changed(line, 1);
+    }
+
+    @Override
+    public void restore(QueueEntry entry) {
+        append(entry);
+    }
+
+    /** Removes a line's oldest message, which must be in memory. */
+    BucketEntry take(BucketLine line) {
+        return removed(line, Objects.requireNonNull(line.remove(line.headPosition())));
+    }
+
+    @Override
+    public @Nullable QueueEntry remove(LogListener.Stored stored) {
+        BucketLine line = buckets.line(stored.bucket());
+        paging.pageIn(line, stored);
+        BucketEntry entry = line.remove(stored.position());
+        if (entry == null) {
+            return null;
+        }
+        markSeen(entry);
+        return removed(line, entry);
+    }
+
+    private BucketEntry removed(BucketLine line, BucketEntry entry) {
+        total.add(-1, -entry.bodyBytes());
+        paging.release(entry);
+        buckets.changed(line, -1);
+        return entry;
+    }
+
+    @Override
+    public void forEachHeld(Consumer<QueueEntry> visitor) {
+        buckets.forEach(line -> line.forEachInMemory(visitor));
+    }
+
+    @Override
+    public void clear(Consumer<QueueEntry> held) {
+        buckets.forEach(line -> {
+            int count = line.count();
+            line.drainMemory(held);
+            line.pagedOut.clear();
+            buckets.changed(line, -count);
+        });
+        paging.clear();
+        total.add(-total.count, -total.bytes);
+    }
+
+    @Override
+    public void pageOut(long keepBytes) {
+        paging.pageOut(keepBytes);
+    }
+
+    @Override
+    public void resume() {
+        pager.resume();
+    }
+
+    @Override
+    public void recover(LogListener.Recovered found) {
+        paging.recover(found);
+    }
+
+    @Override
+    public void loaded(LogListener.Loaded loaded) {
+        loads.loaded(loaded);
+    }
+
+    @Override
+    public void markSeen(QueueEntry entry) {
+        BucketLine line = buckets.line(entry.bucket());
+        line.seen = Math.max(line.seen, entry.position());
+    }
+
+    /** The log keeps one position for all buckets. So messages of other buckets below it are marked as redelivered too. */
+    @Override
+    public long noteSeen(boolean hasUnacknowledged, long nextPosition) {
+        long[] seen = {-1};
+        buckets.forEach(line -> {
+            if (line.unsettled() > 0 || line.headPosition() <= line.seen) {
+                seen[0] = Math.max(seen[0], line.seen);
+            }
+        });
+        return seen[0];
+    }
+}

@@ -1,0 +1,34 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stored.Stamp;
+import org.jspecify.annotations.Nullable;
+
+/** A message in an elastic queue. */
+final class BucketEntry extends QueueEntry {
+    private final int bucket;
+    private final @Nullable Stamp stamp;
+
+    /** While it is ready: the next message in memory of its {@link BucketLine}. */
+    @Nullable BucketEntry next;
+
+    /** While it is unsettled: whether its bucket's holder has it. */
+    boolean isWithHolder;
+
+    BucketEntry(Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, int bucket) {
+        super(message, position, expiresAtMillis, 0);
+        this.stamp = stamp;
+        this.bucket = bucket;
+    }
+
+    @Override
+    public int bucket() {
+        return bucket;
+    }
+
+    @Override
+    public @Nullable Stamp stamp() {
+        return stamp;
+    }
+}

@@ -1,0 +1,176 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** One bucket of an elastic queue: its ready messages in the order of their positions, and its unsettled deliveries. */
+final class BucketLine {
+    final int number;
+    final PositionLine pagedOut = new PositionLine();
+
+    // The ready messages in memory, linked by ascending position.
+    private @Nullable BucketEntry first;
+    private @Nullable BucketEntry last;
+    private int inMemory;
+
+    /** The message inserted last. Loads and requeues insert in ascending order, so the next search starts here. */
+    private @Nullable BucketEntry inserted;
+
+    private @Nullable QueueConsumer holder;
+    private int heldByHolder;
+
+    /** Deliveries that were fetched, or claimed after a failover by another than the holder. */
+    private int heldByOthers;
+
+    /** The highest position handed out since the bucket last had no unsettled delivery. */
+    private long heldUpTo = -1;
+
+    /** Since when its owner waits for its holder. */
+    long waitingSinceMillis = QueueEntry.NEVER;
+
+    /** Messages up to this position may have been delivered before. */
+    long seen = -1;
+
+    /** The position of a message that cannot be read, and at which the line stops. */
+    long stopsAt = -1;
+
+    /** Its owner's heap that it is in, while it is deliverable. */
+    @Nullable BucketHeap heap;
+
+    /** Whether {@link Buckets} has it among the lines with messages in memory. */
+    boolean isResident;
+
+    /** The number of the last load that asked for its messages. */
+    long lastLoad = -1;
+
+    BucketLine(int number) {
+        this.number = number;
+    }
+
+    // Ready messages.
+
+    int count() {
+        return inMemory + pagedOut.size();
+    }
+
+    /** {@link PositionLine#NONE} if the line is empty. */
+    long headPosition() {
+        return first == null ? pagedOut.first() : Math.min(first.position(), pagedOut.first());
+    }
+
+    /** The oldest message; null if there is none, or it is paged out. */
+    @Nullable BucketEntry head() {
+        return first != null && first.position() < pagedOut.first() ? first : null;
+    }
+
+    /** Whether the oldest message is paged out and can be read. */
+    boolean needsLoad() {
+        return pagedOut.size() > 0 && head() == null && pagedOut.first() != stopsAt;
+    }
+
+    void insert(BucketEntry entry) {
+        long position = entry.position();
+        BucketEntry before = last != null && last.position() < position ? last : before(position);
+        if (before == null) {
+            entry.next = first;
+            first = entry;
+        } else {
+            entry.next = before.next;
+            before.next = entry;
+        }
+        if (entry.next == null) {
+            last = entry;
+        } else {
+            inserted = entry;
+        }
+        inMemory++;
+    }
+
+    /** Removes a message from memory; null if it is not there. */
+    @Nullable BucketEntry remove(long position) {
+        BucketEntry before = before(position);
+        BucketEntry entry = before == null ? first : before.next;
+        if (entry == null || entry.position() != position) {
+            return null;
+        } else if (before == null) {
+            first = entry.next;
+        } else {
+            before.next = entry.next;
+        }
+        last = last == entry ? before : last;
+        inserted = inserted == entry ? null : inserted;
+        entry.next = null;
+        inMemory--;
+        return entry;
+    }
+
+    /** The last message in memory below a position. */
+    private @Nullable BucketEntry before(long position) {
+        BucketEntry found = inserted != null && inserted.position() < position ? inserted : null;
+        for (BucketEntry next = found == null ? first : found.next;
+                next != null && next.position() < position;
+                next = next.next) {
+            found = next;
+        }
+        return found;
+    }
+
+    void forEachInMemory(Consumer<? super BucketEntry> visitor) {
+        for (BucketEntry entry = first; entry != null; entry = entry.next) {
+            visitor.accept(entry);
+        }
+    }
+
+    /** Removes the messages in memory, the oldest first. */
+    void drainMemory(Consumer<? super BucketEntry> taker) {
+        for (BucketEntry entry = first; entry != null; entry = first) {
+            remove(entry.position());
+            taker.accept(entry);
+        }
+    }
+
+    // Unsettled deliveries.
+
+    @Nullable QueueConsumer holder() {
+        return holder;
+    }
+
+    int unsettled() {
+        return heldByHolder + heldByOthers;
+    }
+
+    /**
+     * The hand-over rule: a consumer gets a message only if no other has an unsettled delivery of this bucket. Nor does it get one
+     * that has come back before it has settled the rest: it would process that after later ones that it then returns.
+     *
+     * @param limit how many unsettled deliveries the bucket may have
+     */
+    boolean isOpenTo(QueueConsumer consumer, long position, int limit) {
+        return heldByOthers == 0
+                && (heldByHolder == 0 || (holder == consumer && heldByHolder < limit && position > heldUpTo));
+    }
+
+    /** Counts an unsettled delivery. Returns whether it is the holder's, which {@link #release} needs to know. */
+    boolean hold(@Nullable QueueConsumer consumer, long position) {
+        heldUpTo = Math.max(heldUpTo, position);
+        if (consumer == null || (holder != null && holder != consumer)) {
+            heldByOthers++;
+            return false;
+        }
+        holder = consumer;
+        heldByHolder++;
+        return true;
+    }
+
+    void release(boolean isWithHolder) {
+        if (!isWithHolder) {
+            heldByOthers--;
+        } else if (--heldByHolder == 0) {
+            holder = null;
+            waitingSinceMillis = QueueEntry.NEVER;
+        }
+        heldUpTo = unsettled() == 0 ? -1 : heldUpTo;
+    }
+}

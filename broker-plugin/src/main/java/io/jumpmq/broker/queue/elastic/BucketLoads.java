@@ -1,0 +1,218 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.backlog.Pager;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the paged-out messages of an elastic queue that are loaded next. One load is in flight at most. It serves all that asked
+ * since the last one: members with capacity, a get, and the dropping of the oldest messages.
+ */
+final class BucketLoads {
+    /** The most that a load reads for all members. */
+    private static final int MAX_LOAD_BYTES = 4 << 20;
+
+    /** The positions of one load, each line's in ascending order. */
+    private static final class Load {
+        final long number;
+        final List<BucketLine> lines = new ArrayList<>();
+
+        /** By index into {@link #positions}, the line. */
+        final List<BucketLine> lineAt = new ArrayList<>();
+
+        /** The members that it serves, each with the index of its first position. */
+        final Map<ElasticMember, Integer> starts = new LinkedHashMap<>();
+
+        long[] positions = new long[64];
+
+        Load(long number) {
+            this.number = number;
+        }
+
+        int size() {
+            return lineAt.size();
+        }
+
+        /** Adds the first messages of a line, unless its head is in memory or already asked for. */
+        void add(BucketLine line, int depth) {
+            if (line.lastLoad != number && line.needsLoad()) {
+                line.lastLoad = number;
+                lines.add(line);
+                if (size() + depth > positions.length) {
+                    positions = Arrays.copyOf(positions, 2 * (size() + depth));
+                }
+                for (int end = line.pagedOut.copy(positions, size(), size() + depth); size() < end; ) {
+                    lineAt.add(line);
+                }
+            }
+        }
+    }
+
+    private final Buckets buckets;
+    private final BucketPaging paging;
+    private final Pager pager;
+    private final QueueOutput output;
+
+    /** The members that wait for the next load, in the order in which they asked. */
+    private final Set<ElasticMember> waiting = new LinkedHashSet<>();
+
+    /** The line that a get waits for. */
+    private @Nullable BucketLine fetched;
+
+    private boolean wantsOldest;
+
+    /** Whether the get or the dropping may keep what it is given in memory, and so has to wait for memory. */
+    private boolean accumulates = true;
+
+    /** How many messages were fetched or dropped since the last load for that. The next one reads twice as many. */
+    private int oldestTaken;
+
+    private @Nullable Load load;
+    private long loadCount;
+
+    BucketLoads(Buckets buckets, BucketPaging paging, Pager pager, QueueOutput output) {
+        this.buckets = buckets;
+        this.paging = paging;
+        this.pager = pager;
+        this.output = output;
+    }
+
+    boolean isInFlight() {
+        return load != null;
+    }
+
+    /** Whether a load could start now. */
+    boolean isIdle() {
+        return pager.isIdle();
+    }
+
+    // Asking. Nothing is loaded before start().
+
+    /** A member has capacity, or has just taken a message. Loads for it if its oldest messages are paged out, or few are in memory. */
+    void supply(ElasticMember member) {
+        if (member.pagedOut.firstPosition() < member.inMemory.firstPosition()
+                || (!member.pagedOut.isEmpty()
+                        && member.inMemory.size() <= Math.min(shareMessages(), member.pagedOut.size()) / 2)) {
+            waiting.add(member);
+        }
+    }
+
+    void supplyOldest(boolean mayAccumulate) {
+        accumulates &= mayAccumulate;
+        wantsOldest = true;
+    }
+
+    void supplyGet(BucketLine line, boolean mayAccumulate) {
+        accumulates &= mayAccumulate;
+        fetched = line;
+    }
+
+    /** A message was fetched or dropped. */
+    void tookOldest() {
+        oldestTaken = Math.min(oldestTaken + 1, Pager.MAX_LOAD_MESSAGES);
+    }
+
+    boolean isAsked() {
+        return wantsOldest || fetched != null || !waiting.isEmpty();
+    }
+
+    // Loading.
+
+    /** How many messages one member may load: the members with a backlog share the memory equally. */
+    private int shareMessages() {
+        return pager.messagesIn(paging.keepBytes(output.keepBytes()) / 2 / Math.max(1, buckets.busyMembers()));
+    }
+
+    /**
+     * Loads what was asked for, as far as memory can be reserved. No load may be in flight.
+     *
+     * @param heldBytes what the queue holds and cannot page out
+     */
+    void start(long heldBytes) {
+        Load next = new Load(loadCount++);
+        long outstandingBytes = heldBytes + pager.messageBytes();
+        int share = shareMessages();
+        pager.resume();
+        if (wantsOldest || fetched != null) {
+            int count = Math.min(share, 1 + 2 * oldestTaken);
+            if (pager.reserve(count, accumulates ? outstandingBytes : 0)) {
+                addOldest(next, count);
+            }
+            wantsOldest = false;
+            fetched = null;
+            accumulates = true;
+        }
+        long most = Math.min((long) share * waiting.size(), Math.max(1, MAX_LOAD_BYTES / pager.messageBytes()));
+        if (most > 0 && pager.reserve(most, outstandingBytes)) {
+            addMembers(next, share, next.size() + most);
+        }
+        if (next.size() == 0) {
+            pager.endLoad();
+        } else {
+            load = next;
+            pager.load(Arrays.copyOf(next.positions, next.size()));
+        }
+    }
+
+    private void addOldest(Load next, int count) {
+        int depth = Math.max(1, count / Math.max(1, buckets.byAge.size()));
+        if (fetched != null) {
+            next.add(fetched, depth);
+        }
+        int[] visited = {0};
+        buckets.byAge.visit(bucket -> {
+            next.add(buckets.line(bucket), depth);
+            return ++visited[0] < count && next.size() < count;
+        });
+        oldestTaken = 0;
+    }
+
+    /** Each of a member's lines gets an equal part of its share, the oldest line first. */
+    private void addMembers(Load next, int share, long end) {
+        for (Iterator<ElasticMember> members = waiting.iterator(); members.hasNext() && next.size() < end; ) {
+            ElasticMember member = members.next();
+            members.remove();
+            int start = next.size();
+            int depth = Math.max(1, share / Math.max(1, member.busyLines));
+            BucketHeap inMemory = member.inMemory;
+            next.starts.put(member, start);
+            member.pagedOut.visit(bucket -> {
+                BucketLine line = buckets.line(bucket);
+                int taken = next.size() - start;
+                boolean isWanted = taken + inMemory.size() < share
+                        || (taken < share && line.headPosition() < inMemory.firstPosition());
+                if (isWanted) {
+                    next.add(line, depth);
+                }
+                return isWanted;
+            });
+        }
+    }
+
+    /** Takes the log's answer, and wakes the members that waited for it. */
+    void loaded(LogListener.Loaded loaded) {
+        Load asked = Objects.requireNonNull(load, "no load is in flight");
+        load = null;
+        int reached = 0;
+        for (Pager.Page page : pager.pages(loaded)) {
+            paging.loaded(asked.lineAt.get(reached++), page);
+        }
+        asked.lines.forEach(buckets::place);
+        for (Map.Entry<ElasticMember, Integer> start : asked.starts.entrySet()) {
+            buckets.wake(start.getKey());
+            if (start.getValue() >= reached) {
+                waiting.add(start.getKey()); // It got nothing, so it precedes those that did.
+            }
+        }
+    }
+}

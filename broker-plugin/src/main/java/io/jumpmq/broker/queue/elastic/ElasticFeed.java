@@ -1,0 +1,303 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.backlog.QueueLimits;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.Consumers;
+import io.jumpmq.broker.queue.delivery.Deliveries;
+import io.jumpmq.broker.queue.delivery.Feed;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Feeds each member of an elastic queue from its own buckets, the oldest message first. A member that takes nothing delays no other.
+ * Reasons: {@code docs/decisions/0014-elastic-queue.md}.
+ */
+public final class ElasticFeed implements Feed {
+    /** An unsettled delivery of an earlier leader whose message this one lacks. */
+    private record Hold(BucketLine line, long position, boolean isWithHolder) {}
+
+    private final BucketBacklog ready;
+    private final Buckets buckets;
+    private final ElasticMembers members;
+    private final BucketLoads loads;
+    private final Consumers consumers;
+    private final UnackedMessages unacked;
+    private final DeadLettering deadLetters;
+    private final QueueStorage storage;
+
+    /** By attempt. */
+    private final Map<Integer, Hold> holds = new HashMap<>();
+
+    private int lastHoldAttempt = Resumed.GONE;
+    private QueueLimits limits;
+    private boolean isClosed;
+
+    public ElasticFeed(
+            QueueSettings settings,
+            BucketBacklog ready,
+            Consumers consumers,
+            UnackedMessages unacked,
+            DeadLettering deadLetters,
+            QueueStorage storage) {
+        this.limits = new QueueLimits(settings);
+        this.ready = ready;
+        this.buckets = ready.buckets;
+        this.members = ready.members;
+        this.loads = ready.loads;
+        this.consumers = consumers;
+        this.unacked = unacked;
+        this.deadLetters = deadLetters;
+        this.storage = storage;
+    }
+
+    @Override
+    public void adopt(QueueSettings settings, long nowMillis) {
+        ElasticSettings elastic = Objects.requireNonNull(settings.elastic());
+        limits = new QueueLimits(settings);
+        buckets.adopt(elastic);
+        members.roster.adopt(elastic);
+        ready.arrivals.start(nowMillis);
+    }
+
+    @Override
+    public QueueLimits limits() {
+        return limits;
+    }
+
+    // The queue's oldest message.
+
+    @Override
+    public void dropOverflow() {
+        while (limits.requireDrop(ready.count(), ready.bytes())) {
+            BucketLine oldest = buckets.oldest();
+            if (oldest == null || oldest.head() == null) {
+                loads.supplyOldest(deadLetters.isBehind());
+                return;
+            }
+            drop(oldest, DeathReason.MAXLEN);
+        }
+    }
+
+    @Override
+    public void dropExpired(long nowMillis) {
+        while (nextExpiryMillis() <= nowMillis) {
+            BucketLine oldest = Objects.requireNonNull(buckets.oldest());
+            if (oldest.head() == null) {
+                loads.supplyOldest(true);
+                return;
+            }
+            drop(oldest, DeathReason.EXPIRED);
+        }
+    }
+
+    private void drop(BucketLine line, DeathReason reason) {
+        loads.tookOldest();
+        deadLetters.die(ready.take(line), reason);
+    }
+
+    /** In the past if only a load can tell; never while no load can start. */
+    private long nextExpiryMillis() {
+        BucketLine oldest = buckets.oldest();
+        if (oldest == null) {
+            return QueueEntry.NEVER;
+        }
+        BucketEntry head = oldest.head();
+        if (head != null) {
+            return head.expiresAtMillis();
+        }
+        return loads.isIdle() && oldest.needsLoad() && !deadLetters.isBehind()
+                ? ready.paging.expiresAtMillis(oldest.headPosition())
+                : QueueEntry.NEVER;
+    }
+
+    @Override
+    public long nextDeadline() {
+        return isClosed ? QueueEntry.NEVER : Math.min(nextExpiryMillis(), members.roster.nextDeadline());
+    }
+
+    // Consumers.
+
+    @Override
+    public @Nullable QueueConsumer passThrough(QueueEntry entry) {
+        return members.next(entry);
+    }
+
+    @Override
+    public void deliver(Deliveries deliveries, long nowMillis) {
+        if (isClosed) {
+            return;
+        }
+        members.review(nowMillis);
+        dropExpired(nowMillis);
+        for (ElasticMember member = buckets.nextAwake(); member != null; member = buckets.nextAwake()) {
+            serve(member, deliveries, nowMillis);
+            buckets.served();
+            dropExpired(nowMillis);
+        }
+        if (loads.isAsked() && !loads.isInFlight()) {
+            loads.start(unacked.bytes() + storage.headerBytes() + deadLetters.indexBytes());
+        }
+        consumers.endDrains(this);
+    }
+
+    private void serve(ElasticMember member, Deliveries deliveries, long nowMillis) {
+        QueueConsumer consumer = member.active;
+        if (consumer == null) {
+            return;
+        }
+        boolean hasDelivered = false;
+        while (!member.inMemory.isEmpty() && consumer.hasRoom()) {
+            BucketLine line = buckets.line(member.inMemory.first());
+            if (hasExpired(line, nowMillis)) {
+                deadLetters.die(ready.take(line), DeathReason.EXPIRED);
+            } else if (consumer.takesTurn()) {
+                deliveries.deliver(consumer, ready.take(line));
+                hasDelivered = true;
+            }
+        }
+        if (hasDelivered || consumer.hasRoom()) {
+            loads.supply(member);
+        }
+    }
+
+    private static boolean hasExpired(BucketLine line, long nowMillis) {
+        BucketEntry head = line.head();
+        return head != null && head.expiresAtMillis() <= nowMillis;
+    }
+
+    /** Any message that leaves may uncover one that its member can take. */
+    @Override
+    public void followUp(Deliveries deliveries, long nowMillis) {
+        deliver(deliveries, nowMillis);
+    }
+
+    @Override
+    public boolean isLoadingFor(QueueConsumer consumer) {
+        ElasticMember member = ElasticMember.of(consumer);
+        return loads.isInFlight() && member != null && member.active == consumer && !member.pagedOut.isEmpty();
+    }
+
+    // Gets.
+
+    @Override
+    public @Nullable QueueEntry fetch(long nowMillis) {
+        BucketLine line = nextToFetch(nowMillis);
+        if (line == null || line.head() == null) {
+            return null;
+        }
+        loads.tookOldest();
+        return ready.take(line);
+    }
+
+    @Override
+    public boolean awaitsLoad(boolean accumulates, long nowMillis) {
+        BucketLine line = nextToFetch(nowMillis);
+        if (line == null || line.head() != null) {
+            return false;
+        }
+        loads.supplyGet(line, accumulates);
+        return true;
+    }
+
+    /** The line with the oldest message among those without unsettled deliveries. */
+    private @Nullable BucketLine nextToFetch(long nowMillis) {
+        while (true) {
+            int bucket = buckets.byAge.first(number -> {
+                BucketLine line = buckets.line(number);
+                return line.unsettled() == 0 && line.headPosition() != line.stopsAt;
+            });
+            BucketLine line = bucket == BucketHeap.NONE ? null : buckets.line(bucket);
+            if (line == null || !hasExpired(line, nowMillis)) {
+                return line;
+            }
+            drop(line, DeathReason.EXPIRED);
+        }
+    }
+
+    @Override
+    public boolean isLoading() {
+        return loads.isInFlight();
+    }
+
+    // Holders.
+
+    @Override
+    public void held(QueueEntry entry, @Nullable QueueConsumer consumer) {
+        BucketLine line = buckets.line(entry.bucket());
+        ((BucketEntry) entry).isWithHolder = line.hold(consumer, entry.position());
+        buckets.place(line);
+    }
+
+    @Override
+    public void settled(QueueEntry entry) {
+        release(buckets.line(entry.bucket()), ((BucketEntry) entry).isWithHolder);
+    }
+
+    private void release(BucketLine line, boolean isWithHolder) {
+        line.release(isWithHolder);
+        buckets.place(line);
+    }
+
+    @Override
+    public int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer) {
+        if (claim.bucket() == Delivery.NO_BUCKET) {
+            return Resumed.GONE;
+        }
+        BucketLine line = buckets.line(claim.bucket());
+        holds.put(--lastHoldAttempt, new Hold(line, claim.position(), line.hold(consumer, claim.position())));
+        buckets.place(line);
+        return lastHoldAttempt;
+    }
+
+    @Override
+    public int keepBucket(Delivery delivery) {
+        Hold hold = takeHold(delivery);
+        if (hold == null) {
+            return Resumed.REFUSED;
+        }
+        holds.put(--lastHoldAttempt, hold);
+        return lastHoldAttempt;
+    }
+
+    @Override
+    public void releaseBucket(Delivery delivery) {
+        Hold hold = takeHold(delivery);
+        if (hold != null) {
+            release(hold.line, hold.isWithHolder);
+        }
+    }
+
+    private @Nullable Hold takeHold(Delivery delivery) {
+        Hold hold = holds.get(delivery.attempt());
+        return hold != null && hold.position == delivery.position() ? holds.remove(delivery.attempt()) : null;
+    }
+
+    // The table.
+
+    @Override
+    public void restoreTable(byte[] table) {
+        members.roster.restore(table);
+    }
+
+    @Override
+    public void saveTable() {
+        members.roster.save();
+    }
+
+    @Override
+    public void close() {
+        isClosed = true;
+    }
+}

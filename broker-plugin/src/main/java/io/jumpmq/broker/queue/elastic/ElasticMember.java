@@ -1,0 +1,48 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A member of an elastic queue: its consumers, and the buckets from which its active consumer may get a message. */
+final class ElasticMember implements QueueConsumer.Member {
+    final String id;
+
+    /** By descending priority, then by age. The first is active; the others stand by. */
+    final List<QueueConsumer> consumers = new ArrayList<>(1);
+
+    /** Its deliverable buckets whose oldest message is in memory. */
+    final BucketHeap inMemory;
+
+    /** Those whose oldest message is paged out. */
+    final BucketHeap pagedOut;
+
+    /** Null during its grace period. */
+    @Nullable QueueConsumer active;
+
+    /** The ready messages in the buckets that it owns. */
+    int ready;
+
+    /** How many of its buckets have ready messages. */
+    int busyLines;
+
+    /** Whether it is among the members that {@link Buckets} has woken. */
+    boolean isAwake;
+
+    /** @param slots see {@link BucketHeap} */
+    ElasticMember(String id, int[] slots) {
+        this.id = id;
+        this.inMemory = new BucketHeap(slots);
+        this.pagedOut = new BucketHeap(slots);
+    }
+
+    /** How many messages it is behind. As many as it has in flight do not count: these may only wait for their busy buckets. */
+    int lag() {
+        return active == null ? ready : Math.max(0, ready - active.unacknowledged);
+    }
+
+    static @Nullable ElasticMember of(@Nullable QueueConsumer consumer) {
+        return consumer == null ? null : (ElasticMember) consumer.member;
+    }
+}

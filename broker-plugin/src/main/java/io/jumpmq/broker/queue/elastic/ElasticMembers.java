@@ -1,0 +1,174 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.Dispatcher;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.ring.Assignment;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Groups an elastic queue's consumers into members, and gives each bucket the owner that the {@link Roster} names. */
+public final class ElasticMembers implements Dispatcher {
+    private static final Comparator<QueueConsumer> BY_PRIORITY =
+            Comparator.comparingInt(QueueConsumer::priority).reversed();
+
+    /** The member that is least behind is sought again after so many questions, and one more for each member. */
+    private static final int LEAST_BEHIND_REUSES = 16;
+
+    final Roster roster;
+    private final Buckets buckets;
+    private final int[] heapSlots;
+    private final Map<String, ElasticMember> byId = new HashMap<>();
+
+    /** The members that are present, the oldest first. Any thread may read it. */
+    private volatile List<ElasticMember> present = List.of();
+
+    /** Those of them that have a consumer and own buckets. */
+    private List<ElasticMember> working = List.of();
+
+    private @Nullable ElasticMember leastBehind;
+    private int leastBehindUses;
+    private @Nullable QueueConsumer exclusive;
+    private long lastToken;
+    private long bucketsMoved;
+
+    ElasticMembers(ElasticSettings settings, Buckets buckets, MessageLog log, QueueOutput output) {
+        this.roster = new Roster(settings, log::saveTable, output::report);
+        this.buckets = buckets;
+        this.heapSlots = new int[settings.buckets()];
+    }
+
+    @Override
+    public void add(QueueConsumer consumer) {
+        exclusive = consumer.exclusive() ? consumer : null;
+        ElasticMember member = member(idOf(consumer.options()));
+        consumer.member = member;
+        member.consumers.add(consumer);
+        member.consumers.sort(BY_PRIORITY);
+        activate(member);
+    }
+
+    private String idOf(MemberOptions options) {
+        String id = options.id();
+        return id != null
+                ? id
+                : MemberOptions.ANONYMOUS_PREFIX + "member-"
+                        + Long.toHexString(options.token() == 0 ? ++lastToken : options.token());
+    }
+
+    private ElasticMember member(String id) {
+        return byId.computeIfAbsent(id, unused -> new ElasticMember(id, heapSlots));
+    }
+
+    @Override
+    public void remove(List<QueueConsumer> leaving) {
+        exclusive = leaving.contains(exclusive) ? null : exclusive;
+        for (QueueConsumer consumer : leaving) {
+            ElasticMember member = Objects.requireNonNull(ElasticMember.of(consumer));
+            member.consumers.remove(consumer);
+            activate(member);
+        }
+    }
+
+    private void activate(ElasticMember member) {
+        QueueConsumer active = member.consumers.isEmpty() ? null : member.consumers.get(0);
+        member.active = active;
+        if (active == null) {
+            roster.disconnect(member.id);
+        } else {
+            roster.connect(member.id, active.options());
+        }
+    }
+
+    /** Applies the changes of membership that are due. */
+    void review(long nowMillis) {
+        if (roster.nextDeadline() > nowMillis) {
+            return;
+        }
+        Assignment before = roster.assignment();
+        if (!roster.review(nowMillis)) {
+            return;
+        }
+        Assignment after = roster.assignment();
+        after.forEachMove(before, (bucket, from, to) -> bucketsMoved += from != null && to != null ? 1 : 0);
+        List<ElasticMember> members = after.members().stream()
+                .filter(Assignment.Member::present)
+                .map(member -> member(member.id()))
+                .toList();
+        byId.clear();
+        working = new ArrayList<>();
+        for (ElasticMember member : members) {
+            byId.put(member.id, member);
+            boolean works = member.active != null && after.bucketsOf(member.id) > 0;
+            member.consumers.forEach(consumer -> consumer.standsBy = !works || consumer != member.active);
+            if (works) {
+                working.add(member);
+            }
+        }
+        present = members;
+        leastBehind = null;
+        buckets.reassign(members, bucket -> byId.get(after.ownerOf(bucket)), nowMillis);
+    }
+
+    @Override
+    public @Nullable QueueConsumer next(QueueEntry entry) {
+        BucketLine line = buckets.line(entry.bucket());
+        QueueConsumer consumer = line.count() == 0 ? buckets.receiverOf(line, entry.position()) : null;
+        return consumer != null && consumer.takesTurn() ? consumer : null;
+    }
+
+    @Override
+    public void served(QueueConsumer consumer) {
+        // Members do not take turns.
+    }
+
+    @Override
+    public void resume(@Nullable QueueConsumer consumer) {
+        ElasticMember member = ElasticMember.of(consumer);
+        if (member != null) {
+            buckets.wake(member);
+        }
+    }
+
+    @Override
+    public @Nullable QueueConsumer active() {
+        return exclusive;
+    }
+
+    /**
+     * About how many messages the members would be behind if all were like the one that is least behind. Publishers are throttled
+     * by this, so a slow member does not slow down the others.
+     */
+    long commonLag() {
+        if (leastBehind == null || ++leastBehindUses > LEAST_BEHIND_REUSES + working.size()) {
+            leastBehindUses = 0;
+            for (ElasticMember member : working) {
+                leastBehind = leastBehind == null || member.lag() < leastBehind.lag() ? member : leastBehind;
+            }
+        }
+        return leastBehind == null ? 0 : (long) leastBehind.lag() * working.size();
+    }
+
+    /** Any thread. */
+    List<ElasticMember> present() {
+        return present;
+    }
+
+    /** Null unless it is present. */
+    @Nullable ElasticMember find(String id) {
+        return byId.get(id);
+    }
+
+    long bucketsMoved() {
+        return bucketsMoved;
+    }
+}

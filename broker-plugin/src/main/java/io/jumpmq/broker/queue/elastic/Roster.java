@@ -1,0 +1,149 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.metrics.QueueEvent;
+import io.jumpmq.ring.Assignment;
+import io.jumpmq.ring.RingFormatException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Keeps an elastic queue's {@link Assignment} in line with the members that have consumers, with their grace periods and with the
+ * settings. Changes take effect at the next {@link #review}, so several of them share one reassignment.
+ */
+public final class Roster {
+    private static final long NEVER = Long.MAX_VALUE;
+    private static final long NOW = Long.MIN_VALUE;
+    private static final long SAVE_INTERVAL_MILLIS = 1_000;
+
+    private final Consumer<byte[]> tables;
+    private final Consumer<QueueEvent> events;
+
+    /** The members that have a consumer, by id, in the order in which they came. */
+    private final Map<String, MemberOptions> connected = new LinkedHashMap<>();
+
+    /** When each member in its grace period lost its last consumer. */
+    private Map<String, Long> disconnectedAt = Map.of();
+
+    private ElasticSettings settings;
+    private Assignment assignment;
+    private long reviewAtMillis = NEVER;
+    private long saveAtMillis = NEVER;
+    private long savedAtMillis = NOW;
+
+    /** @param tables receives the encoded assignment after a change, at most once a second */
+    public Roster(ElasticSettings settings, Consumer<byte[]> tables, Consumer<QueueEvent> events) {
+        this.settings = settings;
+        this.tables = tables;
+        this.events = events;
+        this.assignment = Assignment.empty(settings.buckets());
+    }
+
+    public Assignment assignment() {
+        return assignment;
+    }
+
+    /** Continues from an earlier leader's table. Its members keep their buckets if they connect before the first review. */
+    public void restore(byte[] table) {
+        try {
+            Assignment restored = Assignment.decode(table);
+            if (restored.bucketCount() == settings.buckets()) {
+                assignment = restored;
+                reviewAtMillis = NOW;
+            }
+        } catch (RingFormatException e) {
+            // Order does not depend on the table: without it, keys only get other members.
+        }
+    }
+
+    public void adopt(ElasticSettings next) {
+        settings = next;
+        reviewAtMillis = NOW;
+    }
+
+    /** A member has a new active consumer, with these options. */
+    public void connect(String id, MemberOptions options) {
+        connected.put(id, options);
+        reviewAtMillis = NOW;
+    }
+
+    /** A member has lost its last consumer. */
+    public void disconnect(String id) {
+        connected.remove(id);
+        reviewAtMillis = NOW;
+    }
+
+    /** When {@link #review} has something to do; {@link Long#MAX_VALUE}: never. */
+    public long nextDeadline() {
+        return Math.min(reviewAtMillis, saveAtMillis);
+    }
+
+    /** Does what is due. Returns whether members, consumers or settings may have changed. */
+    public boolean review(long nowMillis) {
+        boolean isDue = reviewAtMillis <= nowMillis;
+        if (isDue) {
+            reassign(nowMillis);
+        }
+        if (saveAtMillis <= nowMillis) {
+            savedAtMillis = nowMillis;
+            save();
+        }
+        return isDue;
+    }
+
+    /** Saves the table at once if it has changed. */
+    public void save() {
+        if (saveAtMillis != NEVER) {
+            saveAtMillis = NEVER;
+            tables.accept(assignment.encode());
+        }
+    }
+
+    private void reassign(long nowMillis) {
+        Assignment before = assignment;
+        Assignment.Edit edit = before.edit();
+        Map<String, Long> inGrace = new HashMap<>();
+        for (Assignment.Member member : before.members()) {
+            if (member.present() && !connected.containsKey(member.id())) {
+                long since = disconnectedAt.getOrDefault(member.id(), nowMillis);
+                if (member.named() && later(since, settings.graceMillis()) > nowMillis) {
+                    inGrace.put(member.id(), since);
+                    edit.join(member.id(), weightOf(member.id(), member.weight()), true);
+                } else {
+                    edit.leave(member.id(), nowMillis);
+                }
+            }
+        }
+        connected.forEach((id, options) -> edit.join(id, weightOf(id, options.weight()), options.id() != null));
+        assignment = edit.forgetAbsentSince(nowMillis - settings.ttlMillis()).apply();
+        disconnectedAt = inGrace;
+        reviewAtMillis = nextExpiryMillis();
+        if (!assignment.members().equals(before.members())) {
+            saveAtMillis = Math.max(nowMillis, savedAtMillis + SAVE_INTERVAL_MILLIS);
+            events.accept(new QueueEvent.Reassigned(before, assignment));
+        }
+    }
+
+    private int weightOf(String id, int ownWeight) {
+        return settings.operatorWeights().getOrDefault(id, ownWeight);
+    }
+
+    /** When the next grace period ends, or the next absent member is forgotten. */
+    private long nextExpiryMillis() {
+        long next = NEVER;
+        for (long since : disconnectedAt.values()) {
+            next = Math.min(next, later(since, settings.graceMillis()));
+        }
+        for (Assignment.Member member : assignment.members()) {
+            next = member.present() ? next : Math.min(next, later(member.leftAtMillis(), settings.ttlMillis()));
+        }
+        return next;
+    }
+
+    private static long later(long atMillis, long millis) {
+        return atMillis + Math.min(millis, NEVER - Math.max(0, atMillis));
+    }
+}

@@ -1,0 +1,220 @@
+package io.jumpmq.broker.queue.forward;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
+import io.jumpmq.value.MessageProperties;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message that died in a queue, as it is published to the dead-letter exchange: it does not expire a second time, and
+ * its header {@code x-death} tells where, why and how often it died, the latest first. {@code x-first-death-*} and
+ * {@code x-last-death-*} name the queue, reason and exchange of the first and of the latest death.
+ *
+ * <p>As RabbitMQ 3.10 (rabbit_dead_letter), but for the order of former deaths: that one turns it around each time.
+ */
+public final class DeadLetter {
+    /** The broker's own header for how many deliveries from a quorum queue had failed: AMQP 1.0 counts on from there. No client sees it. */
+    public static final String FAILED_DELIVERIES = "x-death-delivery-count";
+
+    /**
+     * The broker's own header for the queues in which a message has died since it was last published or rejected. No
+     * client sees it, so a message that a client publishes again starts without it, even if it keeps {@code x-death}.
+     */
+    public static final String PATH = "x-death-path";
+
+    /** The headers that must not leave the broker. */
+    public static final List<String> INTERNAL_HEADERS = List.of(FAILED_DELIVERIES, PATH, ForwardReceipts.HEADER);
+
+    private static final String DEATHS = "x-death";
+    private static final String COUNT = "count";
+    private static final String QUEUE = "queue";
+    private static final String REASON = "reason";
+
+    private final Message message;
+    private final Set<String> path;
+
+    private DeadLetter(Message message, Set<String> path) {
+        this.message = message;
+        this.path = path;
+    }
+
+    /** A message without the {@link #INTERNAL_HEADERS}. */
+    public static Message forClients(Message message) {
+        MessageHeader header = message.header();
+        for (String name : INTERNAL_HEADERS) {
+            header = header.header(name) == null ? header : header.without(name);
+        }
+        return new Message(message.exchange(), message.routingKey(), header, message.body());
+    }
+
+    /** Makes the dead letter of an entry, by the settings of the queue in which it died. */
+    public static DeadLetter of(QueueEntry entry, String queue, QueueSettings settings, long nowMillis) {
+        DeathReason reason = Objects.requireNonNull(entry.death());
+        long failures = settings.quorum() ? entry.deliveryCount + (reason == DeathReason.REJECTED ? 1L : 0L) : 0;
+        return of(
+                entry.message(),
+                reason,
+                queue,
+                String.valueOf(settings.deadLetterExchange()),
+                settings.deadLetterRoutingKey(),
+                failures,
+                nowMillis);
+    }
+
+    /**
+     * Makes a dead letter.
+     *
+     * @param queue where it died
+     * @param exchange the dead-letter exchange
+     * @param routingKey what it is published with; null: what it was published with, its CC header included
+     * @param failures how many of its deliveries from a quorum queue failed; else 0
+     */
+    public static DeadLetter of(
+            Message dead,
+            DeathReason reason,
+            String queue,
+            String exchange,
+            @Nullable String routingKey,
+            long failures,
+            long nowMillis) {
+        FieldTable headers = dead.header().headers();
+        Map<String, @Nullable Object> changes = new LinkedHashMap<>();
+        if (!headers.toMap().containsKey(DEATHS)) {
+            changes.put("x-first-death-reason", reason.text());
+            changes.put("x-first-death-queue", queue);
+            changes.put("x-first-death-exchange", dead.exchange());
+        }
+        changes.put("x-last-death-reason", reason.text());
+        changes.put("x-last-death-queue", queue);
+        changes.put("x-last-death-exchange", dead.exchange());
+        if (failures > 0) {
+            changes.put(FAILED_DELIVERIES, failures);
+        }
+        List<Object> deaths = add(death(dead, reason, queue, nowMillis), folded(headers.items(DEATHS)));
+        changes.put(DEATHS, deaths);
+        Set<String> path = reason == DeathReason.REJECTED ? Set.of() : path(headers, queue);
+        changes.put(PATH, path.isEmpty() ? null : List.copyOf(path));
+        if (routingKey != null) {
+            changes.put("CC", null);
+        }
+        MessageHeader header = dead.header().ofDeadLetter(changes, nowMillis);
+        byte[] key = routingKey == null ? dead.routingKey() : routingKey.getBytes(UTF_8);
+        return new DeadLetter(new Message(exchange, key, header, dead.body()), path);
+    }
+
+    /** What is published. */
+    public Message message() {
+        return message;
+    }
+
+    /**
+     * Whether it must not go to a queue, because it has been there and came back without a consumer's doing, and would
+     * again for ever.
+     */
+    public boolean closesCycle(String queue) {
+        return path.contains(queue);
+    }
+
+    private static Set<String> path(FieldTable headers, String queue) {
+        Set<String> path = new LinkedHashSet<>();
+        headers.items(PATH).forEach(item -> path.add(String.valueOf(item.value())));
+        path.add(queue);
+        return path;
+    }
+
+    private static FieldTable death(Message dead, DeathReason reason, String queue, long nowMillis) {
+        MessageProperties properties = dead.header().properties();
+        Map<String, @Nullable Object> death = new LinkedHashMap<>();
+        death.put(COUNT, 1L);
+        death.put(REASON, reason.text());
+        death.put(QUEUE, queue);
+        death.put("time", Instant.ofEpochSecond(Math.floorDiv(nowMillis, 1000L)));
+        death.put("exchange", dead.exchange());
+        death.put("routing-keys", routingKeys(dead, properties.headers()));
+        if (properties.expiration() != null) {
+            death.put("original-expiration", properties.expiration());
+        }
+        return FieldTable.of(death);
+    }
+
+    private static List<LongString> routingKeys(Message dead, @Nullable FieldTable headers) {
+        List<LongString> keys = new ArrayList<>();
+        keys.add(new LongString(dead.routingKey()));
+        if (headers != null && headers.get("CC") instanceof List<?> copies) {
+            for (Object copy : copies) {
+                if (copy instanceof LongString key) {
+                    keys.add(key);
+                }
+            }
+        }
+        return keys;
+    }
+
+    /**
+     * Former deaths as RabbitMQ counts them: those of one queue and reason are one, the first of them, and one that does not
+     * tell its count has as many as there were. Only others than brokers write such.
+     */
+    private static List<Object> folded(List<FieldTable.Item> former) {
+        Map<List<@Nullable String>, Integer> times = new HashMap<>();
+        for (FieldTable.Item item : former) {
+            if (item.value() instanceof FieldTable death) {
+                times.merge(kind(death), 1, Integer::sum);
+            }
+        }
+        List<Object> deaths = new ArrayList<>();
+        for (FieldTable.Item item : former) {
+            if (!(item.value() instanceof FieldTable death)) {
+                deaths.add(item);
+                continue;
+            }
+            Integer count = times.remove(kind(death)); // Null: the first of its kind stands for this one.
+            if (count != null) {
+                deaths.add(death.get(COUNT) == null ? death.with(Map.of(COUNT, count.longValue())) : death);
+            }
+        }
+        return deaths;
+    }
+
+    /** Deaths of one kind are counted together. */
+    private static List<@Nullable String> kind(FieldTable death) {
+        return Arrays.asList(death.text(QUEUE), death.text(REASON));
+    }
+
+    /**
+     * Puts a death in front of the former ones; if it died in the same queue for the same reason before, that death is
+     * counted once more and comes to the front instead.
+     */
+    private static List<Object> add(FieldTable death, List<Object> former) {
+        List<Object> deaths = new ArrayList<>(former);
+        FieldTable first = death;
+        for (Object other : former) {
+            if (other instanceof FieldTable table && kind(table).equals(kind(death))) {
+                deaths.remove(other);
+                first = table.with(Map.of(COUNT, count(table) + 1));
+            }
+        }
+        deaths.add(0, first);
+        return deaths;
+    }
+
+    private static long count(FieldTable death) {
+        return death.get(COUNT) instanceof Number number ? number.longValue() : 1;
+    }
+}

@@ -1,0 +1,170 @@
+package io.jumpmq.broker.queue.forward;
+
+import io.jumpmq.broker.queue.backlog.PagedSequence;
+import io.jumpmq.broker.queue.backlog.Pager;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import io.jumpmq.broker.queue.stats.Sum;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Priorities;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/**
+ * Publishes a queue's dead messages to its dead-letter exchange, as far as it has credit. The others wait in a {@link PagedSequence},
+ * on disk if memory is short, and are sent in the order in which they were published.
+ *
+ * <p>With the strategy {@code at-least-once}, a message stays in the queue's counts until its dead letter is safe.
+ * Otherwise it leaves the counts when it is sent, and returns to them if it has to wait for its target.
+ */
+public final class DeadLettering {
+    /** For {@code at-least-once}; as many as in RabbitMQ. */
+    public static final int MAX_IN_FLIGHT = 32;
+
+    /** The memory that the log's index needs in addition for a dead message. */
+    static final int INDEX_BYTES = 112;
+
+    private final QueueOutput output;
+    private final QueueStorage storage;
+    private final QueueCounters counters;
+
+    private final Forwarding forwarding;
+
+    /** Those that wait for credit, and those that count while they are forwarded. */
+    private final Sum total;
+
+    private final PagedSequence waiting;
+    private boolean hasExchange;
+    private boolean atLeastOnce;
+
+    public DeadLettering(
+            QueueOutput output, QueueStorage storage, QueueCounters counters, Forwarding forwarding, Sum total) {
+        this.output = output;
+        this.storage = storage;
+        this.counters = counters;
+        this.forwarding = forwarding;
+        this.total = total;
+        this.waiting = new PagedSequence(PagedSequence.DEAD, Priorities.ALL, storage, total);
+    }
+
+    /** Applies new settings, also to the messages that wait. */
+    public void adopt(QueueSettings settings) {
+        hasExchange = settings.deadLetterExchange() != null;
+        atLeastOnce = settings.deadLettersAtLeastOnce();
+        send();
+    }
+
+    public int count() {
+        return total.count;
+    }
+
+    /** Size of the bodies. */
+    public long bytes() {
+        return total.bytes;
+    }
+
+    /** The memory that the log needs to remember the deaths of paged-out messages. */
+    public long indexBytes() {
+        return (long) waiting.pagedOutCount() * INDEX_BYTES;
+    }
+
+    /** Whether dead letters wait for credit, or so many for their targets that their index fills the queue's memory. */
+    public boolean isBehind() {
+        return !waiting.isEmpty() || forwarding.indexBytes() > output.keepBytes();
+    }
+
+    /** Takes a message that has left the backlog, or was rejected. The log needs its death only if it may be recovered as dead. */
+    public void die(QueueEntry entry, DeathReason reason) {
+        die(entry, reason, atLeastOnce || isBehind() || !hasCredit() || (hasExchange && output.isReplicated()));
+    }
+
+    /** Takes a message that the full queue has refused. It lies among ready messages in the log, so its death is always recorded. */
+    public void refused(QueueEntry entry) {
+        if (hasExchange) {
+            storage.store(entry, null);
+        }
+        die(entry, DeathReason.MAXLEN, true);
+    }
+
+    private void die(QueueEntry entry, DeathReason reason, boolean isRecorded) {
+        counters.died(reason);
+        output.died(reason);
+        entry.setDeath(reason);
+        if (isRecorded) {
+            storage.recordDeath(entry);
+        }
+        storage.countHeaders(entry);
+        waiting.insert(entry);
+        send();
+        if (isBehind()) {
+            storage.noteMayPageOut();
+        }
+    }
+
+    /** Sends what waits, as far as there is credit. */
+    public void send() {
+        while (!waiting.isEmpty() && hasCredit()) {
+            if (waiting.head() == null) {
+                waiting.load(Pager.MAX_LOAD_MESSAGES, output.keepBytes(), 0);
+                return;
+            }
+            send(waiting.take());
+        }
+    }
+
+    private boolean hasCredit() {
+        boolean isOpen = !atLeastOnce || forwarding.firstAttempts() < MAX_IN_FLIGHT;
+        return !hasExchange || (isOpen && output.hasCredit());
+    }
+
+    private void send(QueueEntry entry) {
+        if (!hasExchange) {
+            output.dropped(Objects.requireNonNull(entry.death()));
+            storage.discard(entry);
+            return;
+        }
+        if (atLeastOnce) {
+            total.add(1, entry.bodyBytes());
+        } else {
+            storage.release(entry);
+        }
+        forwarding.send(entry, atLeastOnce);
+    }
+
+    public void forEachHeld(Consumer<QueueEntry> visitor) {
+        waiting.forEachHeld(visitor);
+    }
+
+    public void pageOut(long keepBytes) {
+        waiting.pageOut(keepBytes);
+    }
+
+    /** The log has these dead messages from before the queue began. */
+    public void recover(List<LogListener.Died> recovered) {
+        recovered.forEach(dead ->
+                waiting.recover(dead.position(), dead.position(), new LogListener.Group(0, 1, dead.bodyBytes())));
+        send();
+    }
+
+    public void loaded(LogListener.Loaded loaded) {
+        waiting.loaded(loaded);
+        send();
+    }
+
+    /** The queue is about to be deleted: sends what waits in memory without credit, if nothing else would keep it. */
+    public void flush() {
+        while (!atLeastOnce && waiting.head() != null) {
+            send(waiting.take());
+        }
+    }
+
+    /** Removes all messages; see {@link PagedSequence#clear}. */
+    public void clear(Consumer<QueueEntry> held) {
+        waiting.clear(held);
+    }
+}

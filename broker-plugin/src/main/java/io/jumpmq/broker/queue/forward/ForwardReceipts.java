@@ -1,0 +1,48 @@
+package io.jumpmq.broker.queue.forward;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Route;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Target;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Records in a stored message which targets are done while it waits for others, so that the next leader, or the next
+ * start, does not send it to them again. The header holds the message's position and then the targets' ids, as in
+ * {@code 17: 4 9}. It counts only in an annotated entry at that position, so a publisher cannot supply it.
+ */
+public final class ForwardReceipts {
+    public static final String HEADER = "x-jumpmq-forwarded-to";
+
+    private ForwardReceipts() {}
+
+    /** The header of an entry for which these targets are done too. */
+    static MessageHeader with(QueueEntry entry, List<Target> done) {
+        StringBuilder value = new StringBuilder(read(entry));
+        done.forEach(target -> value.append(' ').append(target.id()));
+        return entry.message().header().with(HEADER, value.toString());
+    }
+
+    /** An entry's route without the targets that are done, which may be all, and without the header. */
+    static Route remaining(QueueEntry entry, Route route) {
+        if (!entry.annotated) {
+            return route;
+        }
+        Set<String> done = Set.copyOf(List.of(read(entry).split(" ", -1)));
+        Message copy = route.message();
+        return new Route(
+                new Message(copy.exchange(), copy.routingKey(), copy.header().without(HEADER), copy.body()),
+                route.targets().stream()
+                        .filter(target -> !done.contains(Long.toString(target.id())))
+                        .toList());
+    }
+
+    /** The header's value; only the position if no target is done. */
+    private static String read(QueueEntry entry) {
+        String none = entry.position() + ":";
+        String value = String.valueOf(entry.message().header().header(HEADER));
+        return entry.annotated && value.startsWith(none) ? value : none;
+    }
+}

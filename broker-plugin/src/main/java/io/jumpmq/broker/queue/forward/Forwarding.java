@@ -1,0 +1,236 @@
+package io.jumpmq.broker.queue.forward;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.backlog.DelayOutput;
+import io.jumpmq.broker.queue.backlog.ForwardOutput;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Result;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Route;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Target;
+import io.jumpmq.broker.queue.backlog.Pager;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stats.Sum;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/**
+ * Sends dead letters or due messages to their targets, and deletes each once all its targets are done.
+ *
+ * <p>Each target has its own backlog, so one that is full or down delays no other. A failure pauses the target, and
+ * later messages for it join the backlog. The retry starts once all its answers are in and the pause is over, so only
+ * a message that was already in flight can overtake a failed one.
+ */
+public final class Forwarding {
+    public static final long RETRY_MILLIS = 1_000;
+
+    /** The retries in flight to a target that keeps failing. Several, so that one oversized message blocks no other. */
+    public static final int MIN_WINDOW = 32;
+
+    /** A target with messages in flight or waiting. */
+    private static final class Destination {
+        final Target target;
+        final PriorityQueue<ForwardedMessage> backlog = new PriorityQueue<>(1, ForwardedMessage.IN_ORDER);
+        int inFlight;
+
+        /** The limit on retries in flight. It grows with each success, and shrinks with each failure. */
+        int window = MIN_WINDOW;
+
+        boolean isPaused;
+        long retryAtMillis;
+
+        Destination(Target target) {
+            this.target = target;
+        }
+    }
+
+    public final ForwardPaging paging;
+
+    private final ForwardOutput output;
+    private final LongConsumer onAnswer;
+    private final int pagedOutBytes;
+    private final Map<Target, Destination> destinations = new HashMap<>();
+
+    /** The paused destinations that have all their answers, by the time of their retries. */
+    private final ArrayDeque<Destination> paused = new ArrayDeque<>(0);
+
+    /** The destinations that have a backlog and are not paused. They take turns. */
+    private final Set<Destination> retrying = new LinkedHashSet<>();
+
+    /** Consecutive messages with the same route share this list. */
+    private List<Target> lastTargets = List.of();
+
+    private long nextNumber;
+    private int firstAttempts;
+    private boolean isClosed;
+
+    /**
+     * @param total the owner's messages
+     * @param onAnswer receives the time after each answer; it must use the new credit, and call {@link #retry}
+     */
+    public Forwarding(ForwardOutput output, QueueStorage storage, Sum total, LongConsumer onAnswer) {
+        this.output = output;
+        this.onAnswer = onAnswer;
+        this.pagedOutBytes = ForwardedMessage.BYTES + (output instanceof DelayOutput ? 0 : DeadLettering.INDEX_BYTES);
+        this.paging = new ForwardPaging(storage, total);
+    }
+
+    /** How many copies are in flight that have not waited in a backlog. */
+    int firstAttempts() {
+        return firstAttempts;
+    }
+
+    /** The memory that paged-out messages need in addition because they wait here. */
+    public long indexBytes() {
+        return (long) paging.pager.count() * pagedOutBytes;
+    }
+
+    /** When {@link #retry} has something to do. */
+    public long retryAtMillis() {
+        return paused.isEmpty() ? QueueEntry.NEVER : paused.element().retryAtMillis;
+    }
+
+    /** @param isCounted whether the message is in the owner's total; if not, it is added only if it has to wait */
+    public void send(QueueEntry entry, boolean isCounted) {
+        Route route = ForwardReceipts.remaining(entry, output.route(entry));
+        if (!route.targets().equals(lastTargets)) {
+            lastTargets = route.targets();
+        }
+        ForwardedMessage message = new ForwardedMessage(nextNumber++, entry, lastTargets, isCounted);
+        offer(message, route.message(), route.targets());
+        update(message);
+    }
+
+    private void offer(ForwardedMessage message, Message copy, List<Target> targets) {
+        for (Target target : targets) {
+            Destination destination = destinations.computeIfAbsent(target, Destination::new);
+            if (destination.backlog.isEmpty()) {
+                transmit(message, copy, destination, true);
+            } else {
+                defer(message, destination);
+            }
+        }
+    }
+
+    private void defer(ForwardedMessage message, Destination destination) {
+        paging.retain(message);
+        destination.backlog.add(message);
+    }
+
+    private void transmit(ForwardedMessage message, Message copy, Destination destination, boolean isFirst) {
+        message.inFlight++;
+        destination.inFlight++;
+        firstAttempts += isFirst ? 1 : 0;
+        destination.target.send(copy, (result, nowMillis) -> {
+            message.inFlight--;
+            destination.inFlight--;
+            firstAttempts -= isFirst ? 1 : 0;
+            if (!isClosed) {
+                settle(message, destination, result);
+                schedule(destination, nowMillis);
+                onAnswer.accept(nowMillis);
+            }
+        });
+    }
+
+    private void settle(ForwardedMessage message, Destination destination, Result result) {
+        if (message.isGone) {
+            return;
+        }
+        if (result == Result.DONE) {
+            message.done(destination.target);
+            destination.window = Math.min(Pager.MAX_LOAD_MESSAGES, destination.window + 1);
+        } else {
+            defer(message, destination);
+            destination.window = Math.max(MIN_WINDOW, destination.window - 1);
+            destination.isPaused |= result == Result.FAILED;
+        }
+        update(message);
+    }
+
+    private void update(ForwardedMessage message) {
+        paging.update(message);
+        if (message.isGone) {
+            output.forwarded();
+        }
+    }
+
+    private void schedule(Destination destination, long nowMillis) {
+        if (!destination.isPaused && !destination.backlog.isEmpty()) {
+            retrying.add(destination);
+            return;
+        }
+        retrying.remove(destination);
+        if (destination.inFlight == 0 && destination.isPaused) {
+            destination.retryAtMillis = nowMillis + RETRY_MILLIS;
+            paused.add(destination);
+        } else if (destination.inFlight == 0) {
+            destinations.remove(destination.target);
+        }
+    }
+
+    /** Ends the pauses that are over at this time, and sends from the backlogs as far as credit and windows allow. */
+    public void retry(long nowMillis) {
+        while (retryAtMillis() <= nowMillis) {
+            paused.element().isPaused = false;
+            retrying.add(paused.remove());
+        }
+        if (!retrying.isEmpty()) {
+            for (Destination destination : List.copyOf(retrying)) {
+                if (sendBacklog(destination)) {
+                    retrying.remove(destination); // It has had its turn.
+                    schedule(destination, nowMillis);
+                }
+            }
+        }
+    }
+
+    /** Returns whether it has sent or loaded anything. */
+    private boolean sendBacklog(Destination destination) {
+        PriorityQueue<ForwardedMessage> backlog = destination.backlog;
+        int before = backlog.size();
+        while (!backlog.isEmpty() && destination.inFlight < destination.window && output.hasCredit()) {
+            if (backlog.element().isGone) {
+                backlog.remove();
+            } else if (backlog.element().entry == null) {
+                return paging.load(backlog, destination.window) || backlog.size() < before;
+            } else {
+                resend(backlog.remove(), destination);
+            }
+        }
+        return backlog.size() < before;
+    }
+
+    private void resend(ForwardedMessage message, Destination destination) {
+        Route route = ForwardReceipts.remaining(message.entry(), output.reroute(message.entry()));
+        if (route.targets().contains(destination.target)) {
+            transmit(message, route.message(), destination, false);
+        } else {
+            offer(message, route.message(), message.reroute(destination.target, route.targets()));
+        }
+        update(message);
+    }
+
+    /** Removes all counted messages; see {@code Backlog.clear}. */
+    public void clear(Consumer<QueueEntry> held) {
+        paging.clear(held);
+        paused.clear();
+        retrying.clear();
+        destinations.values().removeIf(destination -> destination.inFlight == 0);
+        for (Destination destination : destinations.values()) {
+            destination.backlog.clear();
+            destination.isPaused = false;
+        }
+    }
+
+    /** Ignores all later answers, because the queue no longer owns its log. */
+    public void close() {
+        isClosed = true;
+    }
+}

@@ -1,0 +1,89 @@
+package io.jumpmq.broker.queue.log;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.port.HomeCongestion;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.LogListener.Loaded;
+import io.jumpmq.broker.queue.stored.Priorities;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where one queue keeps messages outside its memory: persistent ones, and others when memory is short. Called
+ * on the queue's loop, never waits for a disk, and answers later through a {@code LogListener}. Entries are known by their
+ * positions.
+ */
+public interface MessageLog {
+    /**
+     * Appends an entry. Persistent entries come in the order of their positions.
+     *
+     * @param persistent whether it has to be there after a restart
+     * @return whether there is nothing to wait for; if not, {@code LogListener.durable} tells when it is durable
+     */
+    boolean append(QueueEntry entry, boolean persistent);
+
+    /** The entry need not come back: it was acknowledged, purged, dropped or safely dead-lettered. */
+    void delete(long position);
+
+    /** As {@link #delete}, for all from {@code first} to {@code last}. */
+    void deleteAll(long first, long last);
+
+    /** An entry came back to its queue once more; told only where that is limited. */
+    void returned(QueueEntry entry);
+
+    /** An entry says something else before its body than when it was appended. */
+    void annotated(QueueEntry entry, boolean persistent);
+
+    /** An entry died and is kept until its dead letter is safe, after a restart, too. */
+    void died(QueueEntry entry, DeathReason reason);
+
+    /** The queue was deleted, and everything that it had appended is deleted with it. */
+    void deleteQueue();
+
+    /** Whether entries can be loaded again, so that the queue may forget what they hold. */
+    boolean loads();
+
+    /**
+     * Loads entries that were appended and not deleted, in their order from a position on; at least one if there is any.
+     * {@code LogListener.loaded} brings them.
+     *
+     * @param priorities which of them; the others are skipped
+     * @param ticket given back with them
+     */
+    void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket);
+
+    /**
+     * Loads the entries at the first of these positions, as many as fit into {@code maxBytes} but at least one. Positions without an
+     * entry are skipped. {@code LogListener.loaded} brings the entries in ascending order; an unreadable one cuts off no other.
+     *
+     * @param positions distinct, the most urgent first. The caller must not change the array afterwards
+     * @param ticket given back with the entries
+     */
+    void load(long[] positions, int maxBytes, int ticket);
+
+    /**
+     * Replaces an elastic queue's assignment table, which comes back as {@code LogListener.Recovered.table}. Nothing waits for it, and
+     * a crash may bring back an earlier table or none.
+     *
+     * @param table the log does not interpret it. The caller must not change the array afterwards
+     */
+    void saveTable(byte[] table);
+
+    /**
+     * Reads messages of all priorities in order, dead ones too, as they are at this call; at least one if there is any. Reports
+     * unreadable messages and quarantines nothing. The receiver is called on the queue's loop.
+     */
+    void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver);
+
+    /** Runs an action on the queue's loop once all earlier calls are safe. Never runs it after the leader was deposed. */
+    void whenSafe(Runnable action);
+
+    /** Whether publishers must slow down because followers are behind. Any thread. */
+    default boolean isThrottled() {
+        return false;
+    }
+
+    /** Why a replica that confirms wait for can take no more; null if all can. Any thread. */
+    default @Nullable HomeCongestion congestion() {
+        return null;
+    }
+}

@@ -1,0 +1,32 @@
+package io.jumpmq.broker.queue.log;
+
+import org.jspecify.annotations.Nullable;
+
+/** What the publisher of one message is told by one queue: exactly one of these, once. Called on the queue's loop. */
+public interface PublishTicket {
+    /** The queue has taken over: the message is stored if it has to be, or has left it for good. */
+    void accepted();
+
+    /** The queue is full and refuses new messages. */
+    void refused();
+
+    /** The queue stopped leading before the message was safe. Its successor may or may not have it. */
+    void abandoned();
+
+    /** {@code Publication.unconfirmed}. */
+    default int unconfirmed() {
+        return 0;
+    }
+
+    /** {@code Publication.retriesRefusal}. */
+    default boolean retriesRefusal() {
+        return false;
+    }
+
+    /** Says that it is accepted, if somebody wants to know. */
+    static void accept(@Nullable PublishTicket ticket) {
+        if (ticket != null) {
+            ticket.accepted();
+        }
+    }
+}

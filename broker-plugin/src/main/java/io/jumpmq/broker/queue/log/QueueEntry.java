@@ -1,0 +1,160 @@
+package io.jumpmq.broker.queue.log;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Stamp;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One message in one queue, for the queue's loop alone; others are told of it in {@link Delivery deliveries}.
+ *
+ * <p>There is one of these for each message that a queue has in memory: 56 bytes, fields in this order for their reason only.
+ */
+public class QueueEntry {
+    /** For {@link #expiresAtMillis}: never. */
+    public static final long NEVER = Long.MAX_VALUE;
+
+    private static final DeathReason[] DEATHS = DeathReason.values();
+
+    private Message message;
+    private final long position;
+    private final long expiresAtMillis;
+    private final byte priority;
+
+    /** How often it was delivered and came back. */
+    public int acquiredCount;
+
+    public int deliveryCount;
+    /** Whether the log holds it, or is to hold it. */
+    public boolean logged;
+    /** Whether it is counted among the persistent ones of its queue. */
+    public boolean persistent;
+    /** Whether its headers are counted among those that take memory. */
+    public boolean headersCounted;
+    /** Whether its header has changed since it was enqueued. */
+    public boolean annotated;
+    /** The ordinal of {@link #death()}, or -1. A reference would make the entry larger. */
+    private byte death = -1;
+
+    public @Nullable QueueConsumer consumer;
+
+    /** Who waits for the log to make it durable. */
+    public @Nullable PendingConfirm confirm;
+
+    public QueueEntry(Message message, long position, long expiresAtMillis, int priority) {
+        this.message = message;
+        this.position = position;
+        this.expiresAtMillis = expiresAtMillis;
+        this.priority = (byte) priority;
+    }
+
+    /** An entry that is larger only if it has a stamp. */
+    public static QueueEntry of(
+            Message message, long position, long expiresAtMillis, int priority, @Nullable Stamp stamp) {
+        return stamp == null
+                ? new QueueEntry(message, position, expiresAtMillis, priority)
+                : new Stamped(message, position, expiresAtMillis, priority, stamp);
+    }
+
+    /** Identifies its publish; null unless that may be sent again. */
+    public @Nullable Stamp stamp() {
+        return null;
+    }
+
+    public int bucket() {
+        return Delivery.NO_BUCKET;
+    }
+
+    /** An immutable copy, as a log stores it. */
+    public LogListener.Stored stored(boolean isPersistent) {
+        return new LogListener.Stored(
+                position, message, expiresAtMillis, deliveryCount, death(), isPersistent, annotated, stamp(), bucket());
+    }
+
+    public Delivery delivery(int attempt) {
+        return new Delivery(message, position, attempt, acquiredCount, deliveryCount, bucket());
+    }
+
+    /** Why it died, until its dead letter is safe. */
+    public @Nullable DeathReason death() {
+        return death < 0 ? null : DEATHS[death];
+    }
+
+    @SuppressWarnings("EnumOrdinal") // The value stays in this object.
+    public void setDeath(@Nullable DeathReason reason) {
+        death = (byte) (reason == null ? -1 : reason.ordinal());
+    }
+
+    public Message message() {
+        return message;
+    }
+
+    /** Has it say something else before its body. */
+    public void annotate(MessageHeader header) {
+        message = new Message(message.exchange(), message.routingKey(), header, message.body());
+        annotated = true;
+    }
+
+    /** Its place among all messages of its queue, in the order of publishing. A requeued entry goes back to it. */
+    public long position() {
+        return position;
+    }
+
+    /** When it expires, in milliseconds since the epoch; {@link Long#MAX_VALUE} if it does not. */
+    public long expiresAtMillis() {
+        return expiresAtMillis;
+    }
+
+    /** From 0 to 255. It selects the message's sequence in the {@code PriorityBacklog}. */
+    public int priority() {
+        return Byte.toUnsignedInt(priority);
+    }
+
+    /** Whether it was delivered before and came back. */
+    public boolean redelivered() {
+        return acquiredCount != 0;
+    }
+
+    /** An earlier leader, or this one before a crash, may have delivered it. */
+    public void markPossiblyAcquired() {
+        acquiredCount = redelivered() ? acquiredCount : Delivery.POSSIBLY_ACQUIRED;
+    }
+
+    /** How often that was a failure. */
+    public int deliveryCount() {
+        return deliveryCount;
+    }
+
+    /** Size of what a message has beside its body, in bytes. */
+    public int headerBytes() {
+        return message.footprint() - Message.OVERHEAD_BYTES - message.bodyBytes();
+    }
+
+    /** The memory that it takes until it is paged out. */
+    public int footprint() {
+        return message.footprint();
+    }
+
+    /** Size of the body in bytes. */
+    public int bodyBytes() {
+        return message.bodyBytes();
+    }
+
+    static final class Stamped extends QueueEntry {
+        private final Stamp stamp;
+
+        Stamped(Message message, long position, long expiresAtMillis, int priority, Stamp stamp) {
+            super(message, position, expiresAtMillis, priority);
+            this.stamp = stamp;
+        }
+
+        @Override
+        public Stamp stamp() {
+            return stamp;
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package io.jumpmq.broker.queue.log;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.Inventory;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue's log on this node, with the operations that a replica needs. Calls are made on the queue's loop and take effect in
+ * order; answers come on that loop. Deleting an absent position is harmless, and a deleted position may be put again.
+ */
+public interface ReplicaLog extends MessageLog {
+    /**
+     * Stores a message at any position. It replaces a message that is there, also a quarantined one. No {@code
+     * LogListener.durable} follows: use {@link #whenSafe}.
+     */
+    void put(Stored message);
+
+    /** As {@link #put}, but only if the position holds a message, readable or not. */
+    void replace(Stored message);
+
+    /** Sets the delivery count and the death of a message, if the position holds one. */
+    void setState(long position, int deliveryCount, @Nullable DeathReason death);
+
+    /** Records the replica's {@code Progress}. It reaches the disk only after all earlier calls have. */
+    void saveProgress(long epoch, long step);
+
+    void inventory(Receiver<Inventory> receiver);
+
+    /** Describes what the log holds now, for a queue that starts to run on it. */
+    void recover(QueueSettings settings, Receiver<Recovered> receiver);
+}

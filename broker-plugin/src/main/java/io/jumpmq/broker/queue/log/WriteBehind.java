@@ -1,0 +1,94 @@
+package io.jumpmq.broker.queue.log;
+
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.jumpmq.broker.loop.Loop;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What the {@linkplain WriteBehindLog logs} of one loop share that hold messages back: what is known of the disk, a bound for
+ * memory, and one timer. Belongs to the loop. Times are those of {@link Loop#nanoTime}.
+ */
+public final class WriteBehind {
+    /** Nothing is held back for longer than this, and a tick. */
+    static final long MAX_HOLD_NANOS = MILLISECONDS.toNanos(40);
+
+    public static final long TICK_MILLIS = 5;
+    public static final long MAX_BYTES = 4 << 20;
+
+    /** A disk that is spared everything tells nothing of its speed: it gets a message so often. */
+    static final long DISK_SAMPLE_NANOS = MILLISECONDS.toNanos(250);
+
+    /** Who may wait so long for each message that he has under way can still publish 40,000 a second (Little's law). */
+    private static final long NANOS_PER_UNCONFIRMED = MICROSECONDS.toNanos(25);
+
+    /** The newest sample is one part in so many of the mean. */
+    private static final int SMOOTHING = 4;
+
+    private final Loop loop;
+    private final List<WriteBehindLog> watched = new ArrayList<>();
+    private volatile long maxBytes = MAX_BYTES;
+    private long heldBytes;
+    private long diskNanos;
+    private long writtenAt;
+
+    /** One that holds nothing back yet. */
+    public WriteBehind(Loop loop) {
+        this.loop = loop;
+    }
+
+    /** Nothing is held back from now on. Any thread. */
+    public void disable() {
+        maxBytes = 0;
+    }
+
+    long now() {
+        return loop.nanoTime();
+    }
+
+    /** How long consumers may take on average if a publisher with so many unconfirmed messages is to wait for them. */
+    long patienceNanos(int unconfirmed) {
+        return Math.min(MAX_HOLD_NANOS / 2, 2 * diskNanos + unconfirmed * NANOS_PER_UNCONFIRMED);
+    }
+
+    /** Whether so many bytes more may be held back; if so, they count until they are {@linkplain #release released}. */
+    boolean reserve(int bytes, long now) {
+        boolean may = heldBytes + bytes <= maxBytes && now - writtenAt < DISK_SAMPLE_NANOS;
+        if (may) {
+            heldBytes += bytes;
+        }
+        return may;
+    }
+
+    void release(int bytes) {
+        heldBytes -= bytes;
+    }
+
+    /** A message goes to the disk, and is timed. */
+    void writing(long now) {
+        writtenAt = now;
+    }
+
+    /** It took so long to be durable. */
+    void written(long nanos) {
+        diskNanos += (Math.min(nanos, MAX_HOLD_NANOS) - diskNanos) / SMOOTHING;
+    }
+
+    /** Has a log {@linkplain WriteBehindLog#tick tick} until it holds nothing. */
+    void watch(WriteBehindLog log) {
+        if (watched.isEmpty()) {
+            loop.schedule(this::tick, TICK_MILLIS);
+        }
+        watched.add(log);
+    }
+
+    private void tick() {
+        long now = now();
+        watched.removeIf(log -> !log.tick(now));
+        if (!watched.isEmpty()) {
+            loop.schedule(this::tick, TICK_MILLIS);
+        }
+    }
+}

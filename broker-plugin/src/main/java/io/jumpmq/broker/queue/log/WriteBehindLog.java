@@ -1,0 +1,233 @@
+package io.jumpmq.broker.queue.log;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.port.HomeCongestion;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Priorities;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds a queue's persistent messages back from its log for a moment, as long as its consumers are about as quick as the disk: what
+ * is acknowledged meanwhile is neither written nor deleted. Nothing is confirmed while it is held back, and only that is held back
+ * whose publisher waits for a confirm, and so knows what to send again after a crash.
+ *
+ * <p>Any other call that concerns messages has the log get what is held back first. Belongs to the queue's loop. Reasons and figures:
+ * {@code docs/decisions/0004-confirms.md}.
+ */
+public final class WriteBehindLog implements MessageLog {
+    /** The newest sample is one part in so many of the mean. */
+    private static final int SMOOTHING = 16;
+
+    private static final long NONE = -1;
+
+    private final MessageLog log;
+    private final WriteBehind shared;
+
+    /** By position, behind all that the log has. The first is still wanted, others may be gone. */
+    private final ArrayDeque<Held> held = new ArrayDeque<>(0);
+
+    private final Probe untilGone = new Probe();
+    private final Probe untilDurable = new Probe();
+
+    /** How long messages stay in the queue, on average. */
+    private long stayNanos = NONE;
+
+    private boolean isWatched;
+    private boolean isStopped;
+
+    private record Held(QueueEntry entry, int bytes, long dueAt) {}
+
+    /** The one message that is being timed. */
+    private static final class Probe {
+        private long position = NONE;
+        private long startedAt;
+
+        boolean isOut() {
+            return position != NONE;
+        }
+
+        void start(QueueEntry entry, long now) {
+            position = entry.position();
+            startedAt = now;
+        }
+
+        long stop(long now) {
+            position = NONE;
+            return now - startedAt;
+        }
+    }
+
+    /**
+     * Stands before a log.
+     *
+     * @param shared that of the queue's loop
+     */
+    public WriteBehindLog(MessageLog log, WriteBehind shared) {
+        this.log = log;
+        this.shared = shared;
+    }
+
+    @Override
+    public boolean append(QueueEntry entry, boolean persistent) {
+        int unconfirmed = entry.confirm == null ? 0 : entry.confirm.unconfirmed();
+        if (unconfirmed == 0 || isStopped || !log.loads()) {
+            return caughtUp().append(entry, persistent);
+        }
+        long now = shared.now();
+        timeStay(entry, now);
+        long patience = shared.patienceNanos(unconfirmed);
+        int bytes = entry.message().footprint();
+        if (stayNanos != NONE && stayNanos <= patience && shared.reserve(bytes, now)) {
+            hold(new Held(entry, bytes, now + 2 * patience));
+            return false;
+        }
+        if (!untilDurable.isOut()) {
+            untilDurable.start(entry, now);
+            shared.writing(now);
+        }
+        return caughtUp().append(entry, persistent);
+    }
+
+    private void timeStay(QueueEntry entry, long now) {
+        if (untilGone.isOut() && now - untilGone.startedAt >= WriteBehind.MAX_HOLD_NANOS) {
+            stayed(untilGone.stop(now));
+        }
+        if (!untilGone.isOut()) {
+            untilGone.start(entry, now);
+        }
+    }
+
+    /** Consumers that stall are given up at once, and win their credit back by degrees. */
+    private void stayed(long nanos) {
+        if (stayNanos == NONE || nanos >= WriteBehind.MAX_HOLD_NANOS) {
+            stayNanos = Math.min(nanos, WriteBehind.MAX_HOLD_NANOS);
+        } else {
+            stayNanos += (nanos - stayNanos) / SMOOTHING;
+        }
+    }
+
+    private void hold(Held message) {
+        held.add(message);
+        if (!isWatched) {
+            isWatched = true;
+            shared.watch(this);
+        }
+    }
+
+    /** To be told what {@link LogListener#durable} is told. */
+    public void durable(long position) {
+        if (untilDurable.isOut() && untilDurable.position <= position) {
+            shared.written(untilDurable.stop(shared.now()));
+        }
+    }
+
+    @Override
+    public void delete(long position) {
+        if (position == untilGone.position) {
+            stayed(untilGone.stop(shared.now()));
+        }
+        if (held.isEmpty() || position < held.element().entry.position()) {
+            log.delete(position);
+        }
+        while (!held.isEmpty() && !held.element().entry.logged) {
+            shared.release(held.remove().bytes);
+        }
+    }
+
+    /** Has all written if one is due, for that takes one flush as well. Returns whether it still holds any. */
+    boolean tick(long now) {
+        for (Held message : held) {
+            if (message.entry.logged && now - message.dueAt >= 0) {
+                caughtUp();
+                break;
+            }
+        }
+        isWatched = !held.isEmpty();
+        return isWatched;
+    }
+
+    /** Holds nothing back from now on. */
+    public void stop() {
+        isStopped = true;
+        caughtUp();
+    }
+
+    /** The log, once it has all that was held back and is still wanted. */
+    private MessageLog caughtUp() {
+        while (!held.isEmpty()) {
+            Held first = held.remove();
+            shared.release(first.bytes);
+            if (first.entry.logged) {
+                log.append(first.entry, true);
+            }
+        }
+        return log;
+    }
+
+    @Override
+    public void deleteAll(long first, long last) {
+        caughtUp().deleteAll(first, last);
+    }
+
+    @Override
+    public void returned(QueueEntry entry) {
+        caughtUp().returned(entry);
+    }
+
+    @Override
+    public void annotated(QueueEntry entry, boolean persistent) {
+        caughtUp().annotated(entry, persistent);
+    }
+
+    @Override
+    public void died(QueueEntry entry, DeathReason reason) {
+        caughtUp().died(entry, reason);
+    }
+
+    @Override
+    public void deleteQueue() {
+        caughtUp().deleteQueue();
+    }
+
+    @Override
+    public boolean loads() {
+        return log.loads();
+    }
+
+    @Override
+    public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
+        caughtUp().load(from, priorities, maxMessages, maxBytes, ticket);
+    }
+
+    @Override
+    public void load(long[] positions, int maxBytes, int ticket) {
+        caughtUp().load(positions, maxBytes, ticket);
+    }
+
+    @Override
+    public void saveTable(byte[] table) {
+        log.saveTable(table); // It does not depend on any message.
+    }
+
+    @Override
+    public void read(long from, int maxMessages, int maxBytes, Receiver<LogListener.Loaded> receiver) {
+        caughtUp().read(from, maxMessages, maxBytes, receiver);
+    }
+
+    @Override
+    public void whenSafe(Runnable action) {
+        caughtUp().whenSafe(action);
+    }
+
+    @Override
+    public boolean isThrottled() {
+        return log.isThrottled();
+    }
+
+    @Override
+    public @Nullable HomeCongestion congestion() {
+        return log.congestion();
+    }
+}

@@ -1,0 +1,135 @@
+package io.jumpmq.broker.queue.port;
+
+import java.util.Arrays;
+
+/**
+ * The publisher confirms of one channel: which sequence numbers are settled, and which of those the client has been told.
+ *
+ * <p>Settled numbers are coalesced: the unbroken run from the oldest open number on as one
+ * basic.ack(multiple), those beyond an open number one by one, so that a slow queue holds back nobody else's confirms.
+ */
+public final class ConfirmWindow {
+    /** How confirms leave: as basic.ack and basic.nack. */
+    public interface Output {
+        void ack(long sequenceNumber, boolean multiple);
+
+        void nack(long sequenceNumber);
+    }
+
+    private static final byte OPEN = 0;
+    private static final byte ACKED = 1;
+    private static final byte NACKED = 2;
+    private static final byte TOLD = 3;
+
+    /** State by sequence number modulo its length, which is a power of two; all numbers not in the window are OPEN. */
+    private byte[] states = new byte[16];
+
+    private long oldest = 1;
+    private long next = 1;
+
+    /** Settled, not told and beyond an open number, in the order of arrival. */
+    private long[] early = new long[8];
+
+    private int earlyCount;
+
+    /** A window whose first number is 1. */
+    public ConfirmWindow() {}
+
+    /** Opens the next sequence number. The first is 1. */
+    public long open() {
+        if (next - oldest == states.length) {
+            grow();
+        }
+        return next++;
+    }
+
+    /** The oldest number that is open or has not been told; the next one if there is none. */
+    public long oldest() {
+        return oldest;
+    }
+
+    /** How many numbers are open or have not been told. */
+    public int size() {
+        return (int) (next - oldest);
+    }
+
+    public void settle(long sequenceNumber, boolean accepted) {
+        int slot = slot(sequenceNumber);
+        if (sequenceNumber < oldest || sequenceNumber >= next || states[slot] != OPEN) {
+            throw new IllegalStateException(
+                    "sequence number " + sequenceNumber + " was settled before, or never opened");
+        }
+        states[slot] = accepted ? ACKED : NACKED;
+        if (sequenceNumber != oldest) {
+            if (earlyCount == early.length) {
+                early = Arrays.copyOf(early, earlyCount * 2);
+            }
+            early[earlyCount++] = sequenceNumber;
+        }
+    }
+
+    /** Tells the client all that was settled and is not told yet. */
+    public void flush(Output output) {
+        flushInOrder(output);
+        for (int i = 0; i < earlyCount; i++) {
+            int slot = slot(early[i]);
+            if (states[slot] == ACKED) {
+                output.ack(early[i], false);
+            } else {
+                output.nack(early[i]);
+            }
+            states[slot] = TOLD;
+        }
+        earlyCount = 0;
+    }
+
+    /**
+     * Tells the client what is settled up to the first open number.
+     *
+     * @return how many beyond that are settled and not told
+     */
+    public int flushInOrder(Output output) {
+        long lastAcked = 0;
+        int acked = 0;
+        for (; oldest < next && states[slot(oldest)] != OPEN; oldest++) {
+            byte state = states[slot(oldest)];
+            states[slot(oldest)] = OPEN;
+            if (state == ACKED) {
+                lastAcked = oldest;
+                acked++;
+            } else if (state == NACKED) {
+                tellRun(lastAcked, acked, output);
+                acked = 0;
+                output.nack(oldest);
+            }
+        }
+        tellRun(lastAcked, acked, output);
+        int kept = 0;
+        for (int i = 0; i < earlyCount; i++) {
+            if (early[i] >= oldest) {
+                early[kept++] = early[i];
+            }
+        }
+        earlyCount = kept;
+        return kept;
+    }
+
+    /** What was told before may lie between them: "multiple" means those that the client still waits for. */
+    private static void tellRun(long last, int count, Output output) {
+        if (count > 0) {
+            output.ack(last, count > 1);
+        }
+    }
+
+    private int slot(long sequenceNumber) {
+        return (int) sequenceNumber & states.length - 1;
+    }
+
+    private void grow() {
+        byte[] larger = new byte[states.length * 2];
+        for (long number = oldest; number < next; number++) {
+            larger[(int) number & larger.length - 1] = states[slot(number)];
+        }
+        states = larger;
+    }
+}

@@ -1,0 +1,33 @@
+package io.jumpmq.broker.queue.port;
+
+import io.jumpmq.broker.queue.port.DeleteResult.Status;
+import io.jumpmq.broker.queue.stats.QueueStat;
+
+/**
+ * A request to delete a queue, with its conditions.
+ *
+ * @param ifUnused only if it has no consumer
+ * @param ifEmpty only if no message is ready or waits to be dead-lettered
+ * @param ifDrained only if it is empty and no delivery waits for its acknowledgement
+ * @param user who asks for it
+ */
+public record DeleteRequest(boolean ifUnused, boolean ifEmpty, boolean ifDrained, String user) {
+    /** A request without conditions. */
+    public static DeleteRequest by(String user) {
+        return new DeleteRequest(false, false, false, user);
+    }
+
+    /** The result if a queue in this state is deleted at once, or the refusal if it fails a condition. */
+    public DeleteResult check(QueueStat stat, int unacknowledged, boolean isMoving) {
+        if (ifUnused && stat.consumers() > 0) {
+            return DeleteResult.failed(Status.IN_USE, "");
+        } else if (ifEmpty || ifDrained) {
+            if (stat.ready() + stat.dead() > 0 || (ifDrained && unacknowledged > 0)) {
+                return DeleteResult.failed(Status.NOT_EMPTY, "");
+            } else if (isMoving) {
+                return DeleteResult.failed(Status.MOVING, "");
+            }
+        }
+        return new DeleteResult(Status.DELETED, stat.ready(), "");
+    }
+}

@@ -1,0 +1,49 @@
+package io.jumpmq.broker.queue.port;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.stored.LogListener;
+
+/**
+ * A message as it was handed to somebody once: a value, which its queue does not change. Its queue knows it by position and
+ * attempt, so that an answer to an attempt that was taken back means nothing to it.
+ *
+ * @param position its place among all messages of its queue, in the order of publishing
+ * @param attempt another one each time that the queue hands a message out and waits for an answer; 0: it does not wait
+ * @param acquiredCount how often it was delivered before and came back, as far as its queue remembers; or {@link #POSSIBLY_ACQUIRED}
+ * @param deliveryCount how often of these that was a failure
+ * @param bucket its bucket in an elastic queue; else {@link #NO_BUCKET}
+ */
+public record Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount, int bucket) {
+    /** It may have been delivered before a crash or a failover. That marks it as redelivered, and counts nothing. */
+    public static final int POSSIBLY_ACQUIRED = -1;
+
+    public static final int NO_BUCKET = LogListener.Stored.NO_BUCKET;
+
+    /** A delivery without a bucket. */
+    public Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount) {
+        this(message, position, attempt, acquiredCount, deliveryCount, NO_BUCKET);
+    }
+
+    /** How often it is known to have come back. */
+    public int returns() {
+        return Math.max(acquiredCount, deliveryCount);
+    }
+
+    /** What is kept of it until it is settled. A body from another node is a copy, which would count nowhere. */
+    public Delivery keptFor(QueuePort queue) {
+        return queue.isHere()
+                ? this
+                : new Delivery(
+                        new Message(message.exchange(), message.routingKey(), message.header(), new byte[0]),
+                        position,
+                        attempt,
+                        acquiredCount,
+                        deliveryCount,
+                        bucket);
+    }
+
+    /** Whether it was delivered before and came back. */
+    public boolean redelivered() {
+        return acquiredCount != 0;
+    }
+}

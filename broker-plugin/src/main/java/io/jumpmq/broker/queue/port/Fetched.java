@@ -1,0 +1,26 @@
+package io.jumpmq.broker.queue.port;
+
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What came of a get.
+ *
+ * @param delivery null: nothing was there
+ * @param left how many messages are ready still
+ */
+public record Fetched(@Nullable Delivery delivery, int left) {
+    /** The next message is on disk, and unacknowledged deliveries leave no memory to load it. */
+    public static final Fetched OUT_OF_MEMORY = new Fetched(null, -1);
+
+    /** Throws an {@link AmqpException} if this is {@link #OUT_OF_MEMORY}. */
+    public void requireMemory(Object queue) {
+        if (left < 0) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "cannot fetch from " + queue + ": unacknowledged deliveries have used up the node's memory;"
+                            + " acknowledge messages, or fetch with no-ack");
+        }
+    }
+}

@@ -1,0 +1,12 @@
+package io.jumpmq.broker.queue.port;
+
+import io.jumpmq.broker.node.NodeId;
+
+/**
+ * The event loop of a node from which clients publish and consume.
+ *
+ * @param id a hash of node, incarnation and loop, as in a {@code Stamp}
+ * @param loop its index among the node's loops
+ * @param loops how many loops the node has
+ */
+public record Origin(long id, NodeId node, int loop, int loops) {}

@@ -1,0 +1,135 @@
+package io.jumpmq.broker.queue.port;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.loop.Sized;
+import io.jumpmq.broker.message.Message;
+
+/**
+ * A message on its way to one or several queues whose publisher waits for their answers. Made, counted and settled on
+ * the publisher's loop; the queues answer from theirs.
+ */
+public final class Publication implements Sized {
+    /** Told on the publisher's loop when the last queue has answered. */
+    public interface Settlement {
+        /** What became of it in all queues: the worst of their answers. */
+        void settled(Publication publication, PublishOutcome outcome);
+    }
+
+    private static final Receiver<Publication> ACCEPTED = publication -> publication.answered(PublishOutcome.ACCEPTED);
+    private static final Receiver<Publication> DELETED = publication -> publication.answered(PublishOutcome.DELETED);
+    private static final Receiver<Publication> REFUSED = publication -> publication.answered(PublishOutcome.REFUSED);
+    private static final Receiver<Publication> UNREACHABLE =
+            publication -> publication.answered(PublishOutcome.UNREACHABLE);
+    private static final Receiver<Publication> STALE = publication -> publication.answered(PublishOutcome.STALE);
+    private static final Receiver<Publication> UNKNOWN = publication -> publication.answered(PublishOutcome.UNKNOWN);
+
+    private final Message message;
+    private final long sequenceNumber;
+    private final int unconfirmed;
+    private final boolean retriesRefusal;
+    private final Loop publisherLoop;
+    private final Settlement settlement;
+    private int open;
+    private boolean isInSomeQueue;
+    private PublishOutcome worst = PublishOutcome.ACCEPTED;
+
+    /**
+     * A publication to {@code queues} queues.
+     *
+     * @param sequenceNumber the publisher's own mark; nothing here looks at it
+     */
+    public Publication(Message message, long sequenceNumber, int queues, Loop publisherLoop, Settlement settlement) {
+        this(message, sequenceNumber, 0, queues, publisherLoop, settlement);
+    }
+
+    /** One whose publisher has so many {@linkplain #unconfirmed unconfirmed}. */
+    public Publication(
+            Message message,
+            long sequenceNumber,
+            int unconfirmed,
+            int queues,
+            Loop publisherLoop,
+            Settlement settlement) {
+        this(message, sequenceNumber, unconfirmed, false, queues, publisherLoop, settlement);
+    }
+
+    /** A publication whose sender may {@linkplain #retriesRefusal retry a refusal}. */
+    public Publication(
+            Message message,
+            long sequenceNumber,
+            int unconfirmed,
+            boolean retriesRefusal,
+            int queues,
+            Loop publisherLoop,
+            Settlement settlement) {
+        this.message = message;
+        this.retriesRefusal = retriesRefusal;
+        this.unconfirmed = unconfirmed;
+        this.sequenceNumber = sequenceNumber;
+        this.open = queues;
+        this.publisherLoop = publisherLoop;
+        this.settlement = settlement;
+    }
+
+    public Message message() {
+        return message;
+    }
+
+    @Override
+    public int footprint() {
+        return message.footprint();
+    }
+
+    public long sequenceNumber() {
+        return sequenceNumber;
+    }
+
+    /**
+     * For how many confirms a client waited when it published this, its own among them. 0 if it asked for none, or nobody knows: then the
+     * message is {@linkplain WriteBehindLog written at once}.
+     */
+    public int unconfirmed() {
+        return unconfirmed;
+    }
+
+    /** Whether the sender keeps a refused message and sends it again. A full queue then must not dead-letter it. */
+    public boolean retriesRefusal() {
+        return retriesRefusal;
+    }
+
+    /** Whether at least one queue has accepted the message. */
+    public boolean isInSomeQueue() {
+        return isInSomeQueue;
+    }
+
+    /** One queue answers, from this loop. Each does so once. */
+    public void answer(Loop from, PublishOutcome outcome) {
+        Receiver<Publication> answer = switch (outcome) {
+            case ACCEPTED -> ACCEPTED;
+            case DELETED -> DELETED;
+            case REFUSED -> REFUSED;
+            case UNREACHABLE -> UNREACHABLE;
+            case STALE -> STALE;
+            case UNKNOWN -> UNKNOWN;
+            case UNROUTABLE -> throw new IllegalArgumentException("a queue cannot answer " + outcome);
+        };
+        from.send(publisherLoop, answer, this);
+    }
+
+    /** Settles it at once, in place of the answers of its queues. On the publisher's loop. */
+    public void settle(PublishOutcome outcome, boolean isTaken) {
+        isInSomeQueue = isTaken;
+        settlement.settled(this, outcome);
+    }
+
+    private void answered(PublishOutcome outcome) {
+        isInSomeQueue |= outcome == PublishOutcome.ACCEPTED;
+        if (outcome.compareTo(worst) > 0) {
+            worst = outcome;
+        }
+        if (--open == 0) {
+            settlement.settled(this, worst);
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package io.jumpmq.broker.queue.port;
+
+import io.jumpmq.metrics.DropReason;
+import org.jspecify.annotations.Nullable;
+
+/** What became of a message that was published, the best first. */
+public enum PublishOutcome {
+    /** It has no queue. Only a publication that was made without queues gets this. */
+    UNROUTABLE,
+    /** It is stored if it has to be. */
+    ACCEPTED,
+    /** A queue was deleted after the message was routed to it, and does not have the message. */
+    DELETED,
+    /** A queue is full and refuses new messages. */
+    REFUSED,
+    /** A queue cannot be reached, and does not have the message. */
+    UNREACHABLE,
+
+    /** A router sent it by a route that has changed since; the queue does not have it. The router sends it again. */
+    STALE,
+    /** The link to a queue was lost before it answered: nobody can tell whether it has the message. */
+    UNKNOWN;
+
+    /** How the message is counted if its publisher does not learn of this outcome; null: it was not dropped. */
+    public @Nullable DropReason dropReason() {
+        return switch (this) {
+            case ACCEPTED -> null;
+            case UNROUTABLE -> DropReason.UNROUTABLE;
+            case DELETED -> DropReason.QUEUE_DELETED;
+            case REFUSED -> DropReason.MAXLEN;
+            case UNREACHABLE, STALE -> DropReason.UNREACHABLE;
+            case UNKNOWN -> DropReason.LINK_LOST;
+        };
+    }
+}

@@ -1,0 +1,78 @@
+package io.jumpmq.broker.queue.port;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Remainder;
+
+/**
+ * A queue as it runs on the node that leads it. Call these methods on the queue's loop, and pass the callbacks of its log on to it.
+ *
+ * <pre>
+ * STARTING -> LEADING    start
+ * any      -> RESIGNED   resign: a hand-over has begun
+ * any      -> ABANDONED  abandon: another node leads, or may
+ * </pre>
+ */
+public interface QueueLeader extends LeaderPort, LogListener {
+    /**
+     * Begins to serve. Work that arrives earlier waits.
+     *
+     * @param recovered what the log has
+     * @param firstPosition new messages get no lower position
+     */
+    void start(Recovered recovered, long firstPosition);
+
+    /** A new epoch with the same leader has begun: new messages get no lower position than this. */
+    void continueFrom(long firstPosition);
+
+    /** A position above all that this leader has given or recovered, also after it has resigned. */
+    long nextPosition();
+
+    /** Answers with what is left in the queue, once the removal of all other messages is safe. From any loop. */
+    void remainder(Loop from, Receiver<QueueReply<Remainder>> answer);
+
+    /** Runs an action once all loops of all live nodes have {@linkplain #resume resumed}; not after {@link #resign}. */
+    void whenResumed(Runnable action);
+
+    /**
+     * An origin's lane has closed. A leader that still waits for resumptions cannot answer that origin's, so it waits
+     * for another one. From any loop.
+     */
+    void laneLost(Loop from, long origin);
+
+    /**
+     * Whether the catalog may still apply a deletion that this leader has proposed. Until the epoch ends, no other leader may then run
+     * on this log: it would confirm messages that the deletion discards.
+     */
+    boolean mayBeDeleted();
+
+    /**
+     * Sends no more dead letters for a moment, and returns whether all earlier ones are answered. The next leader would send an
+     * unanswered one again.
+     */
+    boolean pauseDeadLetters();
+
+    /** Reads the queue's log: {@code MessageLog.read}. */
+    void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver);
+
+    /**
+     * Cancels all consumers as moved, without auto-delete, and releases all unsettled deliveries. The queue goes on serving. For a move
+     * that a node of an earlier version has started.
+     */
+    void dismissConsumers();
+
+    /** Sets whether transient messages are appended to the log too, for a move: those in memory at once, and each later one. */
+    void logEverything(boolean on);
+
+    /**
+     * Stops changing the log, and refuses all further work as {@link LeaderPort} describes. Confirms that wait still follow
+     * {@link #durable}.
+     *
+     * @return the position up to which messages may have been delivered
+     */
+    long resign();
+
+    /** Resigns, answers what still waits as unreachable, and frees its memory. The log keeps the messages. Harmless in any state. */
+    void abandon();
+}

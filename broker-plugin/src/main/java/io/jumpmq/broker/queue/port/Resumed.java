@@ -1,0 +1,50 @@
+package io.jumpmq.broker.queue.port;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * A leader's answer to a {@link Resumption}.
+ *
+ * @param epoch the leader's; 0 if the queue has no replica set
+ * @param nextPosition no later publish gets a lower position
+ * @param consumers the number of each resumed consumer, or {@link #REFUSED} if exclusive use excludes it
+ * @param attempts the {@link Delivery#attempt} by which to settle each claim, or {@link #GONE} or {@link #REFUSED}
+ * @param bucketOnly the indexes of the claims that {@linkplain #holdsBucketOnly only hold a bucket}. A lane renumbers the attempts, so
+ *     an origin cannot tell that from them
+ */
+public record Resumed(
+        long epoch, long nextPosition, List<Long> consumers, List<Integer> attempts, Set<Integer> bucketOnly) {
+    public static final int REFUSED = 0;
+
+    /** The claim is void because the queue no longer has the message. */
+    public static final int GONE = -1;
+
+    /** An answer with the leader's own attempts. */
+    public Resumed(long epoch, long nextPosition, List<Long> consumers, List<Integer> attempts) {
+        this(
+                epoch,
+                nextPosition,
+                consumers,
+                attempts,
+                IntStream.range(0, attempts.size())
+                        .filter(claim -> holdsBucketOnly(attempts.get(claim)))
+                        .boxed()
+                        .collect(Collectors.toUnmodifiableSet()));
+    }
+
+    /** Whether one of the {@link #attempts} grants its claim. */
+    public static boolean isGranted(int attempt) {
+        return attempt != REFUSED && attempt != GONE;
+    }
+
+    /**
+     * Whether a leader's attempt only holds a bucket, because the elastic queue does not have the message. It is settled and claimed
+     * like any other, but the message may be published and delivered again.
+     */
+    public static boolean holdsBucketOnly(int attempt) {
+        return attempt < GONE;
+    }
+}

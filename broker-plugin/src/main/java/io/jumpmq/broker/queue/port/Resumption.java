@@ -1,0 +1,54 @@
+package io.jumpmq.broker.queue.port;
+
+import java.util.List;
+
+/**
+ * What an origin brings to a leader: its consumers, the deliveries that they hold, and where its unanswered publishes may be.
+ *
+ * @param resendFrom no publish that will be resent has a lower position; {@link #NO_RESENDS} if none will be
+ * @param consumers to subscribe. Each starts with a full output window and without credit, which follows the answer
+ * @param claims in no order
+ * @param replaced what this origin left at this same leader when its lane broke
+ */
+public record Resumption(
+        Origin origin, long resendFrom, List<Consumer> consumers, List<Claim> claims, Replaced replaced) {
+    public static final long NO_RESENDS = Long.MAX_VALUE;
+
+    /**
+     * A consumer that a leader accepted earlier. Among the resumed consumers of one priority, the single active consumer is the one
+     * with the highest {@code servedEpoch}; the others wait in the order of {@code subscribedMillis}.
+     *
+     * @param subscriber receives everything but {@link Subscriber#subscribed}, after the answer to the resumption
+     * @param servedEpoch the epoch of its last delivery; -1 if it had none
+     * @param subscribedMillis when it first subscribed, by its node's wall clock
+     * @param replaces its number among {@link Replaced#consumers}, or 0. It stays active if that consumer is
+     */
+    public record Consumer(
+            Subscription terms, Subscriber subscriber, long servedEpoch, long subscribedMillis, long replaces) {}
+
+    /**
+     * A delivery that is not settled, or whose final settlement is not known to be safe. The origin repeats such a settlement after
+     * the answer, with the new attempt.
+     *
+     * @param epoch the {@link Resumed#epoch} of the leader that delivered it or last granted the claim
+     * @param consumer the index of the consumer whose prefetch it counts against, or {@link #NO_CONSUMER}
+     * @param bucket the {@link Delivery#bucket} while the client has not settled it; else {@link Delivery#NO_BUCKET}
+     */
+    public record Claim(long epoch, long position, int consumer, int bucket) {
+        /** It was fetched, deferred or settled, or its consumer has left. */
+        public static final int NO_CONSUMER = -1;
+
+        /** A claim without a bucket. */
+        public Claim(long epoch, long position, int consumer) {
+            this(epoch, position, consumer, Delivery.NO_BUCKET);
+        }
+    }
+
+    /**
+     * {@linkplain LeaderPort#suspend Suspended} consumers, by this leader's numbers, and the unsettled deliveries of their lane. The
+     * consumers leave without deleting an auto-delete queue. Deliveries that are claimed stay out; the others are released.
+     */
+    public record Replaced(List<Long> consumers, List<Delivery> deliveries) {
+        public static final Replaced NOTHING = new Replaced(List.of(), List.of());
+    }
+}

@@ -1,0 +1,32 @@
+package io.jumpmq.broker.queue.settings;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules of an elastic queue. The first three are fixed when it is declared.
+ *
+ * @param hashHeader the header that holds a message's key
+ * @param hashProperty the property that holds it. If both are null, the key is the routing key
+ * @param bucketPrefetch how many unsettled deliveries a bucket may have; 0: any number
+ * @param graceMillis how long the buckets of a named member wait for it after its last consumer has left
+ * @param ttlMillis how long an absent named member is remembered after that
+ * @param operatorWeights by member id; these override the consumers' own weights
+ */
+public record ElasticSettings(
+        int buckets,
+        @Nullable String hashHeader,
+        @Nullable String hashProperty,
+        int bucketPrefetch,
+        long graceMillis,
+        long ttlMillis,
+        Map<String, Integer> operatorWeights) {
+    /** The one property that a consistent-hash exchange cannot hash. */
+    public static final String GROUP_ID = "group_id";
+
+    public static final ElasticSettings DEFAULT = new ElasticSettings(4096, null, null, 1, 0, 3_600_000, Map.of());
+
+    public ElasticSettings {
+        operatorWeights = Map.copyOf(operatorWeights);
+    }
+}

@@ -1,0 +1,25 @@
+package io.jumpmq.broker.queue.settings;
+
+import io.jumpmq.ring.Ring;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which member of an elastic queue a consumer belongs to.
+ *
+ * @param id its {@code x-member-id}; null if it is anonymous
+ * @param weight its {@code x-weight}
+ * @param token identifies an anonymous member to each leader of the queue; 0: the leader chooses one
+ */
+public record MemberOptions(@Nullable String id, int weight, long token) {
+    public static final MemberOptions DEFAULT = new MemberOptions(null, 1, 0);
+
+    public static final int MAX_WEIGHT = Ring.MAX_WEIGHT;
+    public static final int MAX_ID_BYTES = 255;
+
+    /** The ids of anonymous members start with this, so an {@code x-member-id} must not. */
+    public static final String ANONYMOUS_PREFIX = "amq.";
+
+    public MemberOptions withToken(long newToken) {
+        return new MemberOptions(id, weight, newToken);
+    }
+}

@@ -1,0 +1,26 @@
+package io.jumpmq.broker.queue.stats;
+
+/**
+ * An elastic queue's statistics. The counters start when its leader does.
+ *
+ * @param members the present members, with those in their grace period
+ * @param bucketsMoved how often a bucket went from one member to another
+ * @param bucketsWaiting the buckets that an earlier owner still holds
+ * @param waitingSinceMillis when the longest of these hand-overs began; {@link Long#MAX_VALUE} if none waits
+ * @param largestBacklog the most ready messages of one member
+ * @param withoutKey how many published messages had no key
+ * @param crowdedBucket the bucket that received nearly all recent messages; -1 if there is none
+ */
+public record ElasticFigures(
+        int members,
+        long bucketsMoved,
+        int bucketsWaiting,
+        long waitingSinceMillis,
+        int largestBacklog,
+        long withoutKey,
+        int crowdedBucket) {
+
+    public long longestWaitMillis(long nowMillis) {
+        return Math.max(0, nowMillis - waitingSinceMillis);
+    }
+}

@@ -1,0 +1,123 @@
+package io.jumpmq.broker.queue.stats;
+
+import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.ring.Assignment;
+import io.jumpmq.ring.hash.ElasticHash;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An elastic queue at one moment, for operators. Immutable, so any thread may look up keys and compute previews on it.
+ *
+ * @param members the present and the remembered members, the oldest first
+ * @param buckets by number
+ */
+public record ElasticSnapshot(
+        Assignment assignment, List<Member> members, List<Bucket> buckets, ElasticFigures figures) {
+
+    /** Whether a member receives messages. */
+    public enum State {
+        ACTIVE,
+        /** It has a consumer, but its weight gives it no bucket. */
+        STANDBY,
+        /** It has no consumer. During its grace period it still owns buckets. */
+        ABSENT
+    }
+
+    /**
+     * One member.
+     *
+     * @param id its {@code x-member-id}, or a generated id if it is not {@code named}
+     * @param weight the weight in force
+     * @param consumerWeight the {@code x-weight} of its active consumer; 0 if it is absent
+     * @param consumerTags its active consumer, and then those that stand by
+     * @param ready the ready messages in its buckets
+     * @param unsettled the deliveries that its consumers hold
+     * @param oldestMillis about how long the oldest ready message has waited at this leader; 0 if there is none
+     */
+    public record Member(
+            String id,
+            boolean named,
+            State state,
+            int weight,
+            int consumerWeight,
+            List<String> consumerTags,
+            int buckets,
+            int ready,
+            int unsettled,
+            long oldestMillis) {}
+
+    /**
+     * One bucket.
+     *
+     * @param owner a member's id; null while no member is present
+     * @param holder the id of the member whose consumer has its unsettled deliveries, even if that member has left. Null if there are
+     *     none, or they were fetched
+     * @param waitedMillis how long its owner has waited for the holder; -1 if no hand-over waits
+     */
+    public record Bucket(
+            int number, @Nullable String owner, @Nullable String holder, int ready, int unsettled, long waitedMillis) {}
+
+    /**
+     * The effect of a change.
+     *
+     * @param bucketsMoved how many buckets get another owner
+     * @param messagesMoved the ready messages in these
+     */
+    public record Preview(Assignment after, int bucketsMoved, long messagesMoved) {}
+
+    /** The bucket of a key that is a routing key or a text. */
+    public Bucket locate(byte[] key) {
+        return buckets.get(ElasticHash.bucket(key, buckets.size()));
+    }
+
+    /** The buckets that wait for a hand-over, the longest wait first. */
+    public List<Bucket> waiting() {
+        return buckets.stream()
+                .filter(bucket -> bucket.waitedMillis >= 0)
+                .sorted(Comparator.comparingLong(Bucket::waitedMillis).reversed())
+                .toList();
+    }
+
+    /** The buckets with the most ready messages, the longest line first. */
+    public List<Bucket> longest(int limit) {
+        return buckets.stream()
+                .filter(bucket -> bucket.ready > 0)
+                .sorted(Comparator.comparingInt(Bucket::ready).reversed())
+                .limit(limit)
+                .toList();
+    }
+
+    /**
+     * The result if members leave one by one, then the weights change together, and then members of weight 1 join one by one. These are
+     * called {@code amq.new-1} and so on. The weight of a member that is not present moves nothing.
+     *
+     * @throws IllegalArgumentException if a member to remove is not present, or a weight is out of range
+     */
+    public Preview preview(int add, Collection<String> remove, Map<String, Integer> weights) {
+        Assignment after = assignment;
+        for (String id : remove) {
+            Assignment.Member member = after.member(id);
+            if (member == null || !member.present()) {
+                throw new IllegalArgumentException("no member '" + id + "' is present");
+            }
+            after = after.leave(id, Long.MAX_VALUE);
+        }
+        Assignment.Edit edit = after.edit();
+        for (Assignment.Member member : after.members()) {
+            if (member.present()) {
+                edit.join(member.id(), weights.getOrDefault(member.id(), member.weight()), member.named());
+            }
+        }
+        after = edit.apply();
+        for (int i = 1; i <= add; i++) {
+            after = after.join(MemberOptions.ANONYMOUS_PREFIX + "new-" + i, 1, false);
+        }
+        long[] messages = {0};
+        int moved = after.forEachMove(assignment, (bucket, from, to) -> messages[0] += buckets.get(bucket).ready);
+        return new Preview(after, moved, messages[0]);
+    }
+}

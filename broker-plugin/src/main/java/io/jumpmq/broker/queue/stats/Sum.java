@@ -1,0 +1,26 @@
+package io.jumpmq.broker.queue.stats;
+
+import io.jumpmq.broker.message.Message;
+
+/** A number of messages and the size of their bodies. */
+public sealed class Sum {
+    public int count;
+    public long bytes;
+
+    /** Negative values subtract. */
+    public final void add(int messages, long bodyBytes) {
+        count += messages;
+        bytes += bodyBytes;
+    }
+
+    /** About how much memory these messages take when they are not paged out. */
+    public final long footprint() {
+        return (long) count * Message.OVERHEAD_BYTES + bytes;
+    }
+
+    /** The paged-out messages of one sequence. */
+    public static final class PagedOut extends Sum {
+        /** Those of them that are persistent. */
+        public final Sum persistent = new Sum();
+    }
+}

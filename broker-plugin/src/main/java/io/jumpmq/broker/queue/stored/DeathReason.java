@@ -1,0 +1,33 @@
+package io.jumpmq.broker.queue.stored;
+
+import io.jumpmq.metrics.DropReason;
+
+/** Why a message left its queue without having been acknowledged. */
+public enum DeathReason {
+    /** A consumer refused it and did not want it requeued. */
+    REJECTED("rejected", DropReason.REJECTED),
+    /** Its time to live was over. */
+    EXPIRED("expired", DropReason.EXPIRED),
+    /** The queue was full. */
+    MAXLEN("maxlen", DropReason.MAXLEN),
+    /** It came back more often than a quorum queue allows. */
+    DELIVERY_LIMIT("delivery_limit", DropReason.DELIVERY_LIMIT);
+
+    private final String text;
+    private final DropReason dropReason;
+
+    DeathReason(String text, DropReason dropReason) {
+        this.text = text;
+        this.dropReason = dropReason;
+    }
+
+    /** How it is counted when the message is not dead-lettered. */
+    public DropReason dropReason() {
+        return dropReason;
+    }
+
+    /** As the {@code x-death} header spells it. */
+    public String text() {
+        return text;
+    }
+}

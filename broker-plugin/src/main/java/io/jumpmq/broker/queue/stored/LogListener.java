@@ -1,0 +1,134 @@
+package io.jumpmq.broker.queue.stored;
+
+import io.jumpmq.broker.message.Message;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What a log has to say to a queue. */
+public interface LogListener {
+    /** Everything persistent up to and including this position is durable. On the queue's loop. */
+    void durable(long position);
+
+    /** What was asked for with {@code MessageLog.load}. On any thread. */
+    void loaded(Loaded loaded);
+
+    /** Compaction or a scan has found a live message unreadable. On the queue's loop. */
+    default void damaged(long position) {}
+
+    /**
+     * Some entries as the log has them.
+     *
+     * @param ticket the one of the call
+     * @param messages by position
+     * @param unreadable those among them that cannot be read any more; without any of either, there are no more
+     * @param stops whether the queue is to deliver nothing behind the unreadable one
+     */
+    record Loaded(int ticket, List<Stored> messages, List<Unreadable> unreadable, boolean stops) {
+        /** All could be read. */
+        public Loaded(int ticket, List<Stored> messages) {
+            this(ticket, messages, List.of(), false);
+        }
+    }
+
+    /**
+     * An entry that the log cannot read any more.
+     *
+     * @param died whether it was told to have died
+     */
+    record Unreadable(long position, int bodyBytes, boolean died) {}
+
+    /**
+     * One of them.
+     *
+     * @param deliveryCount how often it was told to have come back
+     * @param death why it died, if it was told to have died
+     * @param persistent whether it survives a restart
+     * @param annotated whether its header changed after it was enqueued
+     * @param bucket 0 to 65,535 in an elastic queue, otherwise {@link #NO_BUCKET}
+     */
+    record Stored(
+            long position,
+            Message message,
+            long expiresAtMillis,
+            int deliveryCount,
+            @Nullable DeathReason death,
+            boolean persistent,
+            boolean annotated,
+            @Nullable Stamp stamp,
+            int bucket) {
+        public static final int NO_BUCKET = -1;
+
+        /** A message without a bucket. */
+        public Stored(
+                long position,
+                Message message,
+                long expiresAtMillis,
+                int deliveryCount,
+                @Nullable DeathReason death,
+                boolean persistent,
+                boolean annotated,
+                @Nullable Stamp stamp) {
+            this(position, message, expiresAtMillis, deliveryCount, death, persistent, annotated, stamp, NO_BUCKET);
+        }
+
+        /** A persistent message as it was enqueued, without a stamp. */
+        public Stored(
+                long position, Message message, long expiresAtMillis, int deliveryCount, @Nullable DeathReason death) {
+            this(position, message, expiresAtMillis, deliveryCount, death, true, false, null);
+        }
+    }
+
+    /** One that died and is kept until its dead letter is safe. */
+    record Died(long position, int bodyBytes) {}
+
+    /** The ready messages of one priority: how many and the size of their bodies, in all and of the persistent ones. */
+    record Group(int priority, int count, long bytes, int persistentCount, long persistentBytes) {
+        /** All are persistent. */
+        public Group(int priority, int count, long bytes) {
+            this(priority, count, bytes, count, bytes);
+        }
+    }
+
+    /**
+     * What a log has of a queue when it is opened.
+     *
+     * @param first position of the first entry; -1: there is none
+     * @param last position of the last one
+     * @param seen entries up to this position may have been delivered before
+     * @param dead those that died
+     * @param ready the others, by ascending priority. A priority is not capped at the queue's maximum, and is only as exact as
+     *     the queue's settings require; {@code MessageLog.load} selects by the same values
+     * @param buckets those of the ready messages that have a bucket
+     * @param table what {@code MessageLog.saveTable} saved last; null if there is none, or it was lost
+     */
+    @SuppressWarnings("ArrayRecordComponent") // The table is never changed or compared.
+    record Recovered(
+            long first,
+            long last,
+            long seen,
+            List<Died> dead,
+            List<Group> ready,
+            BucketedPositions buckets,
+            byte @Nullable [] table) {
+        public static final Recovered NOTHING = new Recovered(-1, -1, -1, List.of(), List.of());
+
+        /** For a queue that is not elastic. */
+        public Recovered(long first, long last, long seen, List<Died> dead, List<Group> ready) {
+            this(first, last, seen, dead, ready, BucketedPositions.NONE, null);
+        }
+
+        /** All ready messages have priority 0. */
+        public Recovered(long first, long last, int count, long bytes, long seen, List<Died> dead) {
+            this(first, last, seen, dead, count == 0 ? List.of() : List.of(new Group(0, count, bytes)));
+        }
+
+        public Recovered withSeen(long position) {
+            return new Recovered(first, last, position, dead, ready, buckets, table);
+        }
+
+        /** How many messages are ready. */
+        public int count() {
+            return ready.stream().mapToInt(Group::count).sum();
+        }
+    }
+}

@@ -1,0 +1,15 @@
+package io.jumpmq.broker.queue.stored;
+
+/**
+ * The ready and unsettled messages of a queue.
+ *
+ * @param oldest none of them has a lower position; {@code next} if there is none
+ * @param next the position that the next message gets
+ * @param messages how many there are
+ */
+public record Remainder(long oldest, long next, long messages) {
+    /** An upper bound on the number of messages below a position. It is 0 only if there is none. */
+    public long before(long position) {
+        return Math.min(messages, Math.max(0, position - oldest));
+    }
+}

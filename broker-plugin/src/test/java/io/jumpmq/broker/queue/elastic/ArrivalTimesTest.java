@@ -1,0 +1,20 @@
+package io.jumpmq.broker.queue.elastic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class ArrivalTimesTest {
+    @Test
+    void anAgeIsOverstatedByATenthAtMostAfterHoursOfMessages() {
+        ArrivalTimes times = new ArrivalTimes();
+        int seconds = 20_000;
+        for (int second = 0; second < seconds; second++) {
+            times.note(second, second * 1_000L);
+        }
+        for (int second = 0; second < seconds; second += 37) {
+            long age = (seconds - second) * 1_000L;
+            assertThat(times.ageMillis(second, seconds * 1_000L)).isBetween(age, age + age / 10);
+        }
+    }
+}
