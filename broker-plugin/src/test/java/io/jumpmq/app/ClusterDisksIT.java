@@ -34,7 +34,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes on this machine, and something wrong with their files. */
-@Tag("slow")
+@Tag("sweep")
 class ClusterDisksIT {
     private static final int KILLS = Integer.getInteger("cluster.kills", 3);
 

@@ -165,6 +165,7 @@ class ClusterIT {
     }
 
     @Test
+    @Tag("sweep")
     void allNodesSendEachKeyToTheSameQueueWhateverHappensToThem() throws Exception {
         for (int i = 0; i < QUEUES; i++) {
             bind(NODES.get(i % 3), NODES.get((i + 1) % 3));

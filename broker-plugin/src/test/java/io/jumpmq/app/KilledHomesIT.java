@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code -Dhomes.kills=…} and {@code -Dhomes.seed=…} for more kills, and for others.
  */
-@Tag("slow")
+@Tag("sweep")
 class KilledHomesIT {
     private static final int KILLS = Integer.getInteger("homes.kills", 4);
     private static final long SEED = Long.getLong("homes.seed", 20_261_219);

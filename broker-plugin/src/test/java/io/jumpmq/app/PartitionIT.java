@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes with faults between them, or that stand still; all the while, clients make a {@link CatalogHistory}. */
-@Tag("slow")
+@Tag("sweep")
 class PartitionIT {
     private static final int PARTITION_SECONDS = 30;
     private static final String SPARE_BINDINGS = "bindings/%2F/e/orders/q/spare";

@@ -14,7 +14,7 @@ class ClusterStoryTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("sweep")
     void allNodesComeToTheSameWithMoreSeeds() {
         run(Seeds.from(31, 80));
     }

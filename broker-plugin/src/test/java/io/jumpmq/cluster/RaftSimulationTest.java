@@ -30,7 +30,7 @@ class RaftSimulationTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("sweep")
     void whatWasAnsweredStaysWithMoreSeeds() {
         run(26, 225);
     }

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dcrash.rounds=…} and {@code -Dcrash.seed=…} for more, and for others; {@code -Dcrash.stops=true} for stops
  * under load instead of kills.
  */
-@Tag("slow")
+@Tag("sweep")
 class CrashIT {
     private static final int ROUNDS = Integer.getInteger("crash.rounds", 60);
     private static final long SEED = Long.getLong("crash.seed", 20_261_121);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Ddamage.rounds=…}, {@code -Ddamage.bases=…} and {@code -Ddamage.seed=…} for more, and for others; {@code
  * -Ddamage.folder=…} for a faster disk. What a violation was found in is kept in {@code target/damage}.
  */
-@Tag("slow")
+@Tag("sweep")
 class DamageIT {
     private static final int ROUNDS = Integer.getInteger("damage.rounds", 100);
     private static final int BASES = Integer.getInteger("damage.bases", 6);

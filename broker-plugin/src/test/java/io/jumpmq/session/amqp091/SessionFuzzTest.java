@@ -43,7 +43,7 @@ class SessionFuzzTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("sweep")
     void whateverComesWithMoreSeedsIsAnsweredAsTheProtocolSays() {
         fuzz(1, 150_000);
     }

@@ -322,7 +322,7 @@ public class MessageSegmentsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    @Tag("slow")
+    @Tag("sweep")
     void whatWasFlushedSurvivesAPowerLossAtAnyMoment(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         Ledger ledger = new Ledger();
@@ -352,7 +352,7 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("sweep")
     void everyPrefixOfAWorkloadIsCrashedOnce() throws IOException {
         int total = run(Integer.MAX_VALUE, new Ledger(), new SimulatedDisk());
         assertThat(total).isGreaterThan(200);
