@@ -27,7 +27,8 @@ public final class ApiRoutes {
         new ExchangeResources(node, withRouters, statistics, channel, node.format()).addTo(routes);
         QueueDocuments queues = new QueueDocuments(node, withRouters, statistics, channel);
         new QueueResources(queues, channel).addTo(routes);
-        new MemberResources(node, gathering).addTo(routes);
+        LeaderRequests leaders = new LeaderRequests(node, gathering);
+        new MemberResources(node, leaders).addTo(routes);
         new HomeResources(node).addTo(routes);
         new BackupResources(node).addTo(routes);
         new ReplicaResources(node, queues).addTo(routes);

@@ -5,9 +5,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.port.QueueReply;
-import io.jumpmq.broker.queue.port.QueueUnreachableException;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.management.http.Answer;
@@ -22,7 +20,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** {@code /queues/VHOST/NAME/members}: the members of an elastic queue. The node that leads the queue answers the questions. */
@@ -36,15 +33,15 @@ public final class MemberResources {
     private static final int MAX_QUESTION_BYTES = 1 << 20;
 
     private final Node node;
-    private final ScatterGather gathering;
+    private final LeaderRequests leaders;
 
     private interface Question {
         Object answer(Call call, QueueRecord queue, ElasticSnapshot snapshot);
     }
 
-    MemberResources(Node node, ScatterGather gathering) {
+    MemberResources(Node node, LeaderRequests leaders) {
         this.node = node;
-        this.gathering = gathering;
+        this.leaders = leaders;
     }
 
     void addTo(Routes routes) {
@@ -59,34 +56,16 @@ public final class MemberResources {
     }
 
     private Function<Call, Answer> onLeader(String name, Question question) {
-        Function<Call, Answer> anywhere = gathering.any(name, call -> {
-            QueueRecord queue = elasticQueue(call);
-            if (!node.broker().queues().runs(queue)) {
-                throw HttpError.notFound();
-            }
-            return Answer.of(question.answer(call, queue, snapshot(queue)));
-        });
+        Function<Call, Answer> anywhere = leaders.route(
+                name,
+                (call, queue) -> Answer.of(question.answer(call, queue, leaders.ask(queue, QueueLeader::snapshot))));
         return call -> {
-            QueueRecord queue = elasticQueue(call);
+            elasticQueue(call);
             if (call.body().length > MAX_QUESTION_BYTES) {
                 throw new HttpError(413, "too_large", "the body must not exceed " + MAX_QUESTION_BYTES + " bytes");
             }
-            try {
-                return anywhere.apply(call);
-            } catch (HttpError e) {
-                throw e.status() == 404 ? HttpError.of(new QueueUnreachableException(queue)) : e;
-            }
+            return anywhere.apply(call);
         };
-    }
-
-    private ElasticSnapshot snapshot(QueueRecord queue) {
-        CompletableFuture<QueueReply<ElasticSnapshot>> reply = new CompletableFuture<>();
-        Loop loop = node.broker().queues().loopOf(queue);
-        loop.submit(port -> port.snapshot(loop, reply::complete), queue.port());
-        if (Call.await(reply) instanceof QueueReply.Answered<ElasticSnapshot> answered) {
-            return answered.value();
-        }
-        throw HttpError.of(new QueueUnreachableException(queue));
     }
 
     private static QueueRecord elasticQueue(Call call) {

@@ -19,6 +19,7 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -203,7 +204,26 @@ final class ScatterGather {
         return documents;
     }
 
-    /** Registers what {@link #ask(String, Map)} asks for. */
+    /** Another node's answer. Empty if that node is unreachable, or lacks the part or the object. */
+    Optional<Answer> forward(String name, NodeId to, Call call) {
+        for (MemberState member : others(cluster.members())) {
+            if (member.member().id().equals(to) && member.isReachable()) {
+                Reply reply = await(ask(member, name, call));
+                if (reply == null) {
+                    throw new HttpError(
+                            503,
+                            "unreachable",
+                            "node '" + member.member().name() + "' is not responding; a change may still take effect");
+                }
+                boolean isMissing = reply.status == NOT_FOUND
+                        && reply.reason.equals(HttpError.notFound().reason());
+                return isMissing ? Optional.empty() : Optional.of(reply.answer());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Registers what {@link #ask(String, Map)} and {@link #forward} ask for. */
     void part(String name, Function<Call, Answer> part) {
         parts.put(name, part);
     }
