@@ -162,7 +162,17 @@ public final class MessageQueue {
         return Math.min(nextPosition(), statistics.oldestPosition());
     }
 
+    /** The lowest position of the messages that have left for good since the last call; else {@link Long#MAX_VALUE}. */
+    public long takeOldestRemoved() {
+        return storage.takeOldestRemoved();
+    }
+
     // Messages out.
+
+    /** See {@link Backlog#setGate}. It delivers nothing: a tick must follow when a gate opens. */
+    public void setGate(long position) {
+        ready.setGate(position);
+    }
 
     /**
      * Fetches one message, whatever consumers there are.

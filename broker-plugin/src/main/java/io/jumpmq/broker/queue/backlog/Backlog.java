@@ -9,6 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A queue's ready messages, in memory or paged out. Its {@code Feed} takes them out for delivery. */
 public interface Backlog {
+    /** The {@linkplain #setGate gate} of a queue that may deliver all its messages. */
+    long NO_GATE = Long.MAX_VALUE;
+
+    /** No message at or above this position may be delivered. It may still expire, or be dropped by a length limit. */
+    default void setGate(long position) {}
+
     int count();
 
     /** Size of the bodies. */

@@ -44,6 +44,7 @@ public final class PriorityBacklog implements Backlog {
     private int top;
 
     private int turn;
+    private long gate = NO_GATE;
 
     /** The last position of an urgent message that is redelivered although the log has no delivery count for it. */
     private long uncountedReturn = -1;
@@ -101,6 +102,21 @@ public final class PriorityBacklog implements Backlog {
     @Override
     public long firstPosition() {
         return oldest().headPosition();
+    }
+
+    @Override
+    public void setGate(long position) {
+        gate = position;
+    }
+
+    /** Whether the gate holds the message at this position. */
+    public boolean isGated(long position) {
+        return position >= gate;
+    }
+
+    /** Whether a message may be before the gate. */
+    public boolean hasDeliverable() {
+        return total.count > 0 && !isGated(next().headPosition());
     }
 
     // In and out.
@@ -168,6 +184,15 @@ public final class PriorityBacklog implements Backlog {
 
     /** The sequence whose turn it is. Only this one reads ahead: two would push each other out of memory. */
     public PagedSequence next() {
+        PagedSequence next = nextByPriority();
+        for (int level = top; gate != NO_GATE && level >= 0 && isGated(next.headPosition()); level--) {
+            PagedSequence other = byLevel[level];
+            next = other == null || isGated(other.headPosition()) ? next : other;
+        }
+        return next;
+    }
+
+    private PagedSequence nextByPriority() {
         for (; top > 0; top--) {
             PagedSequence highest = byLevel[top];
             if (highest != null && !highest.isEmpty()) {

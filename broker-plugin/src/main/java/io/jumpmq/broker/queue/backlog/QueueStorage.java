@@ -31,6 +31,7 @@ public final class QueueStorage {
     /** The persistent messages, paged-out ones included. */
     public final Sum persistent = new Sum();
 
+    private long oldestRemoved = Long.MAX_VALUE;
     private long headerBytes;
     private long reservedBytes;
     private boolean hasUnreadable;
@@ -221,7 +222,15 @@ public final class QueueStorage {
         }
     }
 
+    /** See {@code MessageQueue.takeOldestRemoved}. */
+    public long takeOldestRemoved() {
+        long oldest = oldestRemoved;
+        oldestRemoved = Long.MAX_VALUE;
+        return oldest;
+    }
+
     private void delete(QueueEntry entry) {
+        oldestRemoved = Math.min(oldestRemoved, entry.position());
         release(entry);
         entry.setDeath(null);
         if (entry.logged) {

@@ -83,7 +83,7 @@ public final class HeadFeed implements Feed {
 
     @Override
     public @Nullable QueueConsumer passThrough(QueueEntry entry) {
-        QueueConsumer consumer = ready.count() == 0 ? consumers.next(entry) : null;
+        QueueConsumer consumer = ready.count() == 0 && !ready.isGated(entry.position()) ? consumers.next(entry) : null;
         if (consumer != null) {
             ready.passed(entry);
         }
@@ -125,15 +125,16 @@ public final class HeadFeed implements Feed {
         return isLoading();
     }
 
-    /** The next message that has not expired; null if none is ready, or it is paged out. */
+    /** The next message that has not expired; null if none is ready, or it is paged out or gated. */
     private @Nullable QueueEntry next(long nowMillis) {
         dropExpired(nowMillis);
-        return ready.head();
+        QueueEntry head = ready.head();
+        return head == null || ready.isGated(head.position()) ? null : head;
     }
 
     @Override
     public boolean awaitsLoad(boolean accumulates, long nowMillis) {
-        if (next(nowMillis) != null || ready.count() == 0) {
+        if (next(nowMillis) != null || !ready.hasDeliverable()) {
             return false;
         }
         load(ready.next(), accumulates);

@@ -35,6 +35,11 @@ public final class BucketBacklog implements Backlog {
     }
 
     @Override
+    public void setGate(long position) {
+        buckets.setGate(position);
+    }
+
+    @Override
     public int count() {
         return total.count;
     }

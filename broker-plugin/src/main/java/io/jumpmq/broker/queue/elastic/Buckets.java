@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.elastic;
 
+import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -30,6 +31,7 @@ final class Buckets {
     /** All lines with messages in memory, and some that had any. */
     private List<BucketLine> resident = new ArrayList<>();
 
+    private long gate = Backlog.NO_GATE;
     private int limit;
     private int busyMembers;
 
@@ -43,6 +45,16 @@ final class Buckets {
     /** Takes effect with the next {@link #reassign}. */
     void adopt(ElasticSettings settings) {
         limit = settings.bucketPrefetch() == 0 ? Integer.MAX_VALUE : settings.bucketPrefetch();
+    }
+
+    /** See {@link Backlog#setGate}. */
+    void setGate(long position) {
+        gate = position;
+        forEach(this::place);
+    }
+
+    boolean isGated(long position) {
+        return position >= gate;
     }
 
     int size() {
@@ -82,7 +94,7 @@ final class Buckets {
     @Nullable QueueConsumer receiverOf(BucketLine line, long position) {
         ElasticMember owner = owners[line.number];
         QueueConsumer consumer = owner == null ? null : owner.active;
-        return consumer != null && line.isOpenTo(consumer, position, limit) ? consumer : null;
+        return consumer != null && !isGated(position) && line.isOpenTo(consumer, position, limit) ? consumer : null;
     }
 
     /** How many members have ready messages. */

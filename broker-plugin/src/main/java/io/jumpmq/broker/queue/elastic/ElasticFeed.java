@@ -219,7 +219,9 @@ public final class ElasticFeed implements Feed {
                 return line.unsettled() == 0 && line.headPosition() != line.stopsAt;
             });
             BucketLine line = bucket == BucketHeap.NONE ? null : buckets.line(bucket);
-            if (line == null || !hasExpired(line, nowMillis)) {
+            if (line == null || buckets.isGated(line.headPosition())) {
+                return null;
+            } else if (!hasExpired(line, nowMillis)) {
                 return line;
             }
             drop(line, DeathReason.EXPIRED);

@@ -30,6 +30,7 @@ public final class Publication implements Sized {
     private final boolean retriesRefusal;
     private final Loop publisherLoop;
     private final Settlement settlement;
+    private RouteStamp route = RouteStamp.NONE;
     private int open;
     private boolean isInSomeQueue;
     private PublishOutcome worst = PublishOutcome.ACCEPTED;
@@ -96,6 +97,17 @@ public final class Publication implements Sized {
     /** Whether the sender keeps a refused message and sends it again. A full queue then must not dead-letter it. */
     public boolean retriesRefusal() {
         return retriesRefusal;
+    }
+
+    /** The catalog version by which it was routed. It may change between attempts. */
+    public RouteStamp route() {
+        return route;
+    }
+
+    /** Sets the {@link #route}, and returns this publication. */
+    public Publication routedBy(RouteStamp stamp) {
+        route = stamp;
+        return this;
     }
 
     /** Whether at least one queue has accepted the message. */

@@ -1,0 +1,19 @@
+package io.jumpmq.broker.queue.port;
+
+/**
+ * The version of the catalog by which a publish was routed to one queue, so that an outdated route can be refused.
+ *
+ * @param epoch the queue's epoch in that catalog, if the message passed an ordered ring; else {@link #CURRENT}
+ * @param routedAt the log entry up to which a router had applied the catalog, or {@link #CURRENT} or {@link #STALE}
+ * @param round identifies publishes of a router's loop that must stay in order: after refusing one, a node refuses all
+ */
+public record RouteStamp(long epoch, long routedAt, long round) {
+    /** Needs no check. */
+    public static final long CURRENT = Long.MAX_VALUE;
+
+    /** An earlier publish of the round was refused. This one must not overtake it after a failover. */
+    public static final long STALE = -1;
+
+    /** Of a publish that cannot be routed again. */
+    public static final RouteStamp NONE = new RouteStamp(CURRENT, CURRENT, 0);
+}
