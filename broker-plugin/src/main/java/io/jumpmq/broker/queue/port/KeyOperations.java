@@ -1,0 +1,77 @@
+package io.jumpmq.broker.queue.port;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.broker.queue.stats.StuckKeys;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What operators see of a queue's keys and do to them, while consumers run. From any loop of the leader's node.
+ *
+ * <p>In a plain queue the key is the routing key, and only failing, unsettled and first messages are found by it.
+ */
+public interface KeyOperations {
+    /** In place of a position: whichever message is the key's first. */
+    long ANY_POSITION = -1;
+
+    /** The most keys that an elastic queue parks. */
+    int MAX_PARKED_KEYS = 10_000;
+
+    /** The most paged-out messages that are read to find a key's first one. */
+    int MAX_SEARCHED = 10_000;
+
+    /** What an operator does to a key. */
+    enum Action {
+        /** Ends the delay, or the pause at the delivery limit. */
+        RETRY,
+        /** Delivers no more of the key, which need not have messages yet. Repeating it is harmless. */
+        PAUSE,
+        /** Ends any pause. */
+        RESUME,
+        /** Rejects the first message, even if a consumer has it. The key continues, unless an operator paused it. */
+        SKIP
+    }
+
+    /** The result of a request. Only {@link #DONE} has changed anything. */
+    enum Outcome {
+        DONE,
+        /** The key has no message. */
+        NO_MESSAGE,
+        /** The key is not among the first {@link #MAX_SEARCHED} paged-out messages of its bucket. */
+        SEARCH_LIMIT,
+        /** A message that may be the key's first cannot be read. */
+        UNREADABLE,
+        /** Skip: the key's first message is no longer the expected one. */
+        OTHER_POSITION,
+        /** Retry: the key waits for no retry. Resume: it is not paused. */
+        NOT_PARKED,
+        /** Retry: an operator has paused the key. */
+        PAUSED,
+        /** Pause: {@link #MAX_PARKED_KEYS} keys are parked. */
+        TOO_MANY_KEYS,
+        /** Pause, resume: the queue is not elastic. */
+        NOT_ELASTIC,
+        /** Pause: a node of the cluster could not store it. */
+        UPGRADE_INCOMPLETE
+    }
+
+    /** A key's first message, which is null unless the outcome is {@link Outcome#DONE}. It needs no settlement. */
+    record Peeked(Outcome outcome, @Nullable Delivery first) {}
+
+    /** Lists all failing and paused keys, and those with a delivery that is unsettled for {@code minAgeMillis}. */
+    void stuck(Loop from, long minAgeMillis, int limit, Receiver<QueueReply<StuckKeys>> answer);
+
+    /** Finds the oldest ready or unsettled message of a key, or of the queue if the key is null. */
+    void peek(Loop from, byte @Nullable [] key, Receiver<QueueReply<Peeked>> answer);
+
+    /**
+     * Acts on a key, and answers once the effect is safe.
+     *
+     * @param ifPosition for a skip: the position that the first message must have, or {@link #ANY_POSITION}
+     */
+    void act(Loop from, Action action, byte[] key, long ifPosition, Receiver<QueueReply<Outcome>> answer);
+
+    /** Any thread; the values may be a moment old. */
+    StuckFigures figures();
+}

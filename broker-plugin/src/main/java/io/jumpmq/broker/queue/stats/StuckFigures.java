@@ -1,0 +1,18 @@
+package io.jumpmq.broker.queue.stats;
+
+/**
+ * A queue's failing and paused keys, for metrics. In a plain queue, each failing message counts as a key.
+ *
+ * @param stuckKeys those that are retrying, paused or redelivered
+ * @param parkedKeys those that wait for a retry or an operator while other keys pass them
+ * @param parkedMessages the ready messages that are known to belong to parked keys
+ * @param heldBuckets buckets that wait as a whole, because too many keys are parked
+ * @param oldestSinceMillis by the queue's clock; {@link Long#MAX_VALUE} if no key is stuck
+ */
+public record StuckFigures(
+        int stuckKeys, int parkedKeys, int pausedKeys, long parkedMessages, int heldBuckets, long oldestSinceMillis) {
+    /** The age of the oldest stuck key; 0 if there is none. */
+    public long oldestAgeMillis(long nowMillis) {
+        return Math.max(0, nowMillis - oldestSinceMillis);
+    }
+}

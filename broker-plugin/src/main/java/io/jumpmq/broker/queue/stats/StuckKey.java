@@ -1,0 +1,39 @@
+package io.jumpmq.broker.queue.stats;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A key that makes no progress. In a plain queue it is one message, and the key is its routing key.
+ *
+ * @param key at most its first {@value #MAX_KEY_BYTES} bytes, which identify it while it is listed
+ * @param position of the message that fails or is unacknowledged; -1 for a paused key without one
+ * @param ageMillis for how long this leader has known it to be stuck
+ * @param attempts how many deliveries of that message have come back
+ * @param nextAttemptInMillis -1 if none is scheduled
+ * @param holder the member, or in a plain queue the consumer tag, that has the message now
+ * @param waiting the key's ready messages behind that one. Paged-out ones count once the queue has read their keys
+ */
+@SuppressWarnings("ArrayRecordComponent") // The key is never changed, and records are not compared.
+public record StuckKey(
+        byte[] key,
+        State state,
+        long position,
+        long ageMillis,
+        int attempts,
+        long nextAttemptInMillis,
+        @Nullable String holder,
+        int waiting) {
+    public static final int MAX_KEY_BYTES = 1024;
+
+    /** Why a key is stuck. */
+    public enum State {
+        /** Its message waits for a delayed retry, or is being retried. */
+        RETRYING,
+        /** An operator or the delivery limit has paused it. */
+        PAUSED,
+        /** Its message was requeued more than once, without a delay. */
+        REDELIVERED,
+        /** A consumer of an elastic queue has not settled its message. */
+        UNACKNOWLEDGED
+    }
+}
