@@ -286,7 +286,7 @@ class ReplicaOperatorsTest {
             api.put("queues/%2F/classic", "{}").expect(201);
             api.get("queues/quorum/%2F/none/status").expect(404);
             api.get("queues/quorum/%2F/classic/status").expect(503);
-            api.get("queues/quorum/%2F/classic/peek/1").expect(400);
+            api.get("queues/quorum/%2F/classic/peek/1").expect(404);
             api.get("queues/quorum/%2F/q/peek/10001").expect(400);
             api.get(LEADERS + "/all-vhosts/pattern/%28").expect(400);
             api.post("queues/quorum/%2F/q/replicas/add", "{}").expect(400);

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Backlog;
@@ -28,8 +29,10 @@ import io.jumpmq.broker.queue.forward.ForwardPaging;
 import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PublishTicket;
+import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -185,6 +188,23 @@ public final class MessageQueue {
         Delivery delivery = deliveries.get(noAck, nowMillis);
         feed.followUp(deliveries, nowMillis);
         return delivery;
+    }
+
+    /** See {@code QueueLeader.browse}. */
+    public void browse(long position, Receiver<Browsed> receiver) {
+        Browsing browsing = new Browsing(position, nextPosition());
+        unacked.entries().forEach(browsing::offer);
+        ready.forEachHeld(browsing::offer);
+        browsing.finish(storage, receiver);
+    }
+
+    /** Fetches a browsed message from any place. It stays until it is settled. Returns null if it is not ready. */
+    public @Nullable Delivery take(LogListener.Stored stored, long nowMillis) {
+        int attempt = deliveries.claim(stored, null);
+        feed.followUp(deliveries, nowMillis);
+        return attempt == Resumed.REFUSED
+                ? null
+                : new Delivery(stored.message(), stored.position(), attempt, 0, 0, stored.bucket());
     }
 
     /** As {@link #settle}, for one acknowledgement. */

@@ -9,6 +9,7 @@ import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.WriteBehindLog;
+import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
@@ -148,11 +149,6 @@ final class LocalQueue implements QueueLeader {
     @Override
     public boolean pauseDeadLetters() {
         return output.forwarder().pause();
-    }
-
-    @Override
-    public void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
-        log.read(from, maxMessages, maxBytes, receiver);
     }
 
     @Override
@@ -424,6 +420,19 @@ final class LocalQueue implements QueueLeader {
     @Override
     public void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {
         ask(from, answer, () -> gets.add(new PendingGets.Get(from, noAck, answer)));
+    }
+
+    @Override
+    public void browse(Loop from, long position, Receiver<QueueReply<Browsed>> answer) {
+        ask(
+                from,
+                answer,
+                () -> core.browse(position, page -> loop.send(from, answer, new QueueReply.Answered<>(page))));
+    }
+
+    @Override
+    public void take(Loop from, Stored message, Receiver<QueueReply<Fetched>> answer) {
+        describe(from, answer, () -> new Fetched(core.take(message, loop.nowMillis()), core.ready()));
     }
 
     // The queue as a whole.

@@ -33,7 +33,7 @@ public final class ApiRoutes {
         new BackupResources(node).addTo(routes);
         new ReplicaResources(node, queues).addTo(routes);
         new BulkReplicaResources(node).addTo(routes);
-        new PeekResources(node, gathering).addTo(routes);
+        new PeekResources(leaders).addTo(routes);
         new QuorumChecks(node).addTo(routes);
         new BindingResources(node).addTo(routes);
         new AccessResources(node, withRouters, statistics).addTo(routes);

@@ -3,6 +3,7 @@ package io.jumpmq.management.api;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
@@ -63,6 +64,11 @@ final class LeaderRequests {
             }
         }
         throw unreachable(queue);
+    }
+
+    /** A page of the messages of a queue that this node leads. */
+    Browsed browse(QueueRecord queue, long position) {
+        return ask(queue, (leader, loop, reply) -> leader.browse(loop, position, reply));
     }
 
     private static HttpError unreachable(QueueRecord queue) {

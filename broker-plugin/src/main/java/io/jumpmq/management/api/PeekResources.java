@@ -2,37 +2,34 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.port.QueueLeader;
-import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
-import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Permission;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Shows a message of a quorum queue from its leader's log, so that neither its place nor its delivery count changes. */
+/** Shows a message without delivering it, so that neither its place nor its delivery count changes. */
 final class PeekResources {
     /** All earlier messages are read to find one. */
     private static final int MAX_POSITION = 10_000;
 
     private static final int MAX_PAYLOAD_BYTES = 50_000;
-    private static final int READ_BYTES = 1 << 20;
 
     /** Peek can show any message, like a binding with this key. */
     private static final String ALL_TOPICS = "#";
 
-    private final Node node;
+    private final LeaderRequests leaders;
     private final Function<Call, Answer> onLeader;
 
-    PeekResources(Node node, ScatterGather gathering) {
-        this.node = node;
-        this.onLeader = gathering.any("peek", this::peekHere);
+    PeekResources(LeaderRequests leaders) {
+        this.leaders = leaders;
+        this.onLeader = leaders.route("peek", this::peekHere);
     }
 
     void addTo(Routes routes) {
@@ -42,16 +39,8 @@ final class PeekResources {
     private Answer peek(Call call) {
         requireRead(call);
         QueueRecord queue = QueueSelection.named(call);
-        if (!queue.settings().quorum()) {
-            throw HttpError.badRequest(queue + " is a classic queue: only quorum queues support peek");
-        }
         int position = position(call.at("position"));
-        Answer answer;
-        try {
-            answer = onLeader.apply(call);
-        } catch (HttpError e) {
-            throw e.status() == 404 ? HttpError.of(new QueueUnreachableException(queue)) : e;
-        }
+        Answer answer = onLeader.apply(call);
         if (answer.document() == null) {
             throw new HttpError(404, "not_found", queue + " has no message at position " + position);
         }
@@ -64,32 +53,30 @@ final class PeekResources {
         String exchange = queue == null ? null : queue.delayedExchange();
         if (exchange == null) {
             call.require(call.vhost(), Permission.Operation.READ, "queue", call.at("name"));
+            QueueSelection.named(call).requireAccess(call.operator());
         } else if (!call.isAdministrator()) {
             call.require(call.vhost(), Permission.Operation.READ, "exchange", exchange);
             call.requireTopic(call.vhost(), Permission.Operation.READ, exchange, ALL_TOPICS);
         }
     }
 
-    /** 404 unless this node leads the queue; no document if the queue has fewer messages. */
-    private Answer peekHere(Call call) {
-        QueueRecord queue = QueueSelection.named(call);
-        int position = position(call.at("position"));
-        int ahead = position - 1;
-        for (long from = 0; ; ) {
-            LogListener.Loaded loaded = read(queue, from, ahead + 1);
-            if (loaded.messages().isEmpty() && loaded.unreadable().isEmpty()) {
-                return Answer.done();
-            }
-            for (LogListener.Stored stored : loaded.messages()) {
-                if (stored.death() == null && ahead-- == 0) {
-                    return Answer.of(document(stored));
-                }
-                from = stored.position() + 1;
-            }
-            for (LogListener.Unreadable unreadable : loaded.unreadable()) {
-                from = Math.max(from, unreadable.position() + 1);
-            }
-        }
+    /** No document if the queue has fewer messages. */
+    private Answer peekHere(Call call, QueueRecord queue) {
+        return messages(queue)
+                .skip(position(call.at("position")) - 1L)
+                .findFirst()
+                .map(stored -> Answer.of(document(stored)))
+                .orElseGet(Answer::done);
+    }
+
+    /** Reads a page at a time, as far as the stream is consumed. */
+    private Stream<LogListener.Stored> messages(QueueRecord queue) {
+        return Stream.iterate(
+                        Optional.of(leaders.browse(queue, 0)),
+                        Optional::isPresent,
+                        last -> last.filter(page -> page.next() < page.end())
+                                .map(page -> leaders.browse(queue, page.next())))
+                .flatMap(page -> page.orElseThrow().messages().stream());
     }
 
     private static int position(String text) {
@@ -98,21 +85,6 @@ final class PeekResources {
             throw HttpError.badRequest("the position must be from 1 to " + MAX_POSITION + ", not '" + text + "'");
         }
         return position;
-    }
-
-    private LogListener.Loaded read(QueueRecord queue, long from, int count) {
-        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
-        if (leader == null) {
-            throw HttpError.notFound();
-        } else if (node.dataDirectory() == null) {
-            throw HttpError.badRequest("peek reads the message store, and this broker has no data directory");
-        }
-        CompletableFuture<LogListener.Loaded> loaded = new CompletableFuture<>();
-        node.broker()
-                .queues()
-                .loopOf(queue)
-                .submit(queueLeader -> queueLeader.read(from, count, READ_BYTES, loaded::complete), leader);
-        return Call.await(loaded);
     }
 
     private static Map<String, @Nullable Object> document(LogListener.Stored stored) {

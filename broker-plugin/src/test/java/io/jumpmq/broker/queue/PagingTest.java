@@ -106,7 +106,9 @@ class PagingTest {
 
         @Override
         public void read(long from, int maxMessages, int maxBytes, Receiver<LogListener.Loaded> receiver) {
-            throw new AssertionError("no origin resumes");
+            List<LogListener.Stored> few =
+                    kept.tailMap(from).values().stream().limit(7).toList();
+            receiver.receive(new LogListener.Loaded(0, few));
         }
 
         @Override

@@ -92,6 +92,14 @@ final class PagedPositions {
         return true;
     }
 
+    /** Turns the tail into a run, because a later message leaves and may return. */
+    void closeTail() {
+        if (tailFirst != NONE) {
+            runs.put(tailFirst, tailLast);
+            tailFirst = NONE;
+        }
+    }
+
     void clear() {
         runs.clear();
         tailFirst = NONE;

@@ -129,10 +129,9 @@ public final class PagedSequence {
         return entry;
     }
 
-    /** Removes a message that is paged out, loaded or requeued. Returns null if this sequence has no such message. */
+    /** Removes a message from any place. Returns null if this sequence has no such message. */
     @Nullable QueueEntry remove(LogListener.Stored stored) {
-        QueueEntry entry =
-                positions.remove(stored.position()) ? removePagedOut(stored) : removeInserted(stored.position());
+        QueueEntry entry = positions.remove(stored.position()) ? removePagedOut(stored) : removeHeld(stored.position());
         if (entry != null) {
             total.add(-1, -entry.bodyBytes());
             passed(entry);
@@ -147,6 +146,21 @@ public final class PagedSequence {
             positions.clear();
         }
         return entry;
+    }
+
+    /** Published messages in front of it are treated as if they had left and returned. */
+    private @Nullable QueueEntry removeHeld(long position) {
+        while (!published.isEmpty() && published.head().position() <= position) {
+            QueueEntry entry = published.take();
+            countHeld(-1, entry);
+            passed(entry);
+            positions.closeTail();
+            if (entry.position() == position) {
+                return entry;
+            }
+            hold(entry);
+        }
+        return removeInserted(position);
     }
 
     private @Nullable QueueEntry removeInserted(long position) {

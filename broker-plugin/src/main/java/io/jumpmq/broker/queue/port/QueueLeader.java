@@ -53,8 +53,11 @@ public interface QueueLeader extends LeaderPort, LogListener {
      */
     boolean pauseDeadLetters();
 
-    /** Reads the queue's log: {@code MessageLog.read}. */
-    void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver);
+    /** Reads a page of messages from a position on, and changes nothing. From any loop. */
+    void browse(Loop from, long position, Receiver<QueueReply<Browsed>> answer);
+
+    /** As {@link #get}, for a message that was browsed. It fetches nothing unless that is ready. From any loop. */
+    void take(Loop from, Stored message, Receiver<QueueReply<Fetched>> answer);
 
     /**
      * Cancels all consumers as moved, without auto-delete, and releases all unsettled deliveries. The queue goes on serving. For a move

@@ -1,0 +1,68 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Browsed;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+
+/** Reads a queue's messages without delivering them, from its memory and its log. On the queue's loop. */
+final class Browsing {
+    private static final int PAGE_MESSAGES = 1_000;
+    private static final int READ_BYTES = 1 << 20;
+
+    private final TreeMap<Long, LogListener.Stored> page = new TreeMap<>();
+    private final long from;
+    private final long end;
+
+    /** Messages from this position on belong to later pages. */
+    private long next;
+
+    Browsing(long from, long end) {
+        this.from = from;
+        this.end = end;
+        this.next = end;
+    }
+
+    /** Offers a message that is in memory. */
+    void offer(QueueEntry entry) {
+        if (entry.position() >= from && entry.position() < next) {
+            page.put(entry.position(), entry.stored(entry.persistent));
+            if (page.size() > PAGE_MESSAGES) {
+                next = page.pollLastEntry().getKey();
+            }
+        }
+    }
+
+    /** Adds the messages that are paged out. */
+    void finish(QueueStorage storage, Receiver<Browsed> receiver) {
+        if (storage.pagedOut.count == 0) {
+            receiver.receive(result());
+        } else {
+            storage.log().read(from, PAGE_MESSAGES, READ_BYTES, loaded -> {
+                add(loaded);
+                receiver.receive(result());
+            });
+        }
+    }
+
+    private void add(LogListener.Loaded loaded) {
+        LongStream.concat(
+                        loaded.messages().stream().mapToLong(LogListener.Stored::position),
+                        loaded.unreadable().stream().mapToLong(LogListener.Unreadable::position))
+                .max()
+                .ifPresent(last -> next = Math.min(next, last + 1));
+        for (LogListener.Stored stored : loaded.messages()) {
+            if (stored.death() == null) {
+                page.putIfAbsent(stored.position(), stored);
+            }
+        }
+    }
+
+    private Browsed result() {
+        return new Browsed(List.copyOf(page.headMap(next).values()), next, end);
+    }
+}
