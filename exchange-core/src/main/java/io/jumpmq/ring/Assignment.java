@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>While no member is absent, a change moves as few buckets as possible.
  *   <li>If named members only leave and return, every bucket has its former owner once all are back.
  * </ul>
+ *
+ * <p>The {@link Balancer} departs from these shares with <i>overrides</i>. An override names a bucket's owner while
+ * that member is present. It ends when the member is forgotten, or a join or a weight takes the bucket from its home.
  */
 public final class Assignment {
     public static final int MIN_BUCKETS = 16;
@@ -62,22 +65,39 @@ public final class Assignment {
     /** By bucket, an index into {@link #members} or {@link #NONE}. */
     private final int[] owners;
 
+    /** The owners if there were no overrides. */
+    private final int[] ownersByKeys;
+
     private final int[] homes;
+    private final int[] overrides;
 
     /** By member, how many buckets it owns. */
     private final int[] owned;
 
     private volatile @Nullable RingState<String> table;
 
-    Assignment(long epoch, List<Member> members, int[] owners, int[] homes) {
+    Assignment(long epoch, List<Member> members, int[] ownersByKeys, int[] homes, int[] overrides) {
         this.epoch = epoch;
         this.members = members;
-        this.owners = owners;
+        this.ownersByKeys = ownersByKeys;
         this.homes = homes;
+        this.overrides = overrides;
+        this.owners = overridden(ownersByKeys, overrides, members);
         this.owned = Reassignment.countByMember(owners, members.size());
         for (int index = 0; index < members.size(); index++) {
             indexById.put(members.get(index).id(), index);
         }
+    }
+
+    /** Without overrides, {@code overrides} may be empty. */
+    private static int[] overridden(int[] ownersByKeys, int[] overrides, List<Member> members) {
+        int[] owners = overrides.length == 0 ? ownersByKeys : ownersByKeys.clone();
+        for (int bucket = 0; bucket < overrides.length; bucket++) {
+            if (overrides[bucket] != NONE && members.get(overrides[bucket]).present()) {
+                owners[bucket] = overrides[bucket];
+            }
+        }
+        return owners;
     }
 
     /**
@@ -92,7 +112,7 @@ public final class Assignment {
         }
         int[] none = new int[buckets];
         Arrays.fill(none, NONE);
-        return new Assignment(0, List.of(), none, none);
+        return new Assignment(0, List.of(), none, none, new int[0]);
     }
 
     /**
@@ -104,9 +124,9 @@ public final class Assignment {
         return AssignmentFormat.decode(bytes);
     }
 
-    /** The members, owners and homes as bytes. */
+    /** The members, owners, homes and overrides as bytes. */
     public byte[] encode() {
-        return AssignmentFormat.encode(epoch, members, owners, homes);
+        return AssignmentFormat.encode(epoch, members, ownersByKeys, homes, overrides);
     }
 
     /** The assignment after a single {@link Edit#join}. */
@@ -117,6 +137,23 @@ public final class Assignment {
     /** The assignment after a single {@link Edit#leave}. */
     public Assignment leave(String id, long nowMillis) {
         return edit().leave(id, nowMillis).apply();
+    }
+
+    /** Gives buckets to other present members. */
+    Assignment withOverrides(Map<Integer, String> newOwners) {
+        if (newOwners.isEmpty()) {
+            return this;
+        }
+        int[] next = Arrays.copyOf(overrides, owners.length);
+        Arrays.fill(next, overrides.length, next.length, NONE);
+        newOwners.forEach((bucket, id) -> next[bucket] = Objects.requireNonNull(indexById.get(id)));
+        return new Assignment(epoch + 1, members, ownersByKeys, homes, next);
+    }
+
+    /** Undoes all moves of the {@link Balancer}. Returns this assignment if there were none. */
+    public Assignment withoutOverrides() {
+        long next = Arrays.equals(owners, ownersByKeys) ? epoch : epoch + 1;
+        return overrides.length == 0 ? this : new Assignment(next, members, ownersByKeys, homes, new int[0]);
     }
 
     /** Starts a batch of membership changes that share one reassignment. */
@@ -214,7 +251,8 @@ public final class Assignment {
         return other instanceof Assignment that
                 && epoch == that.epoch
                 && members.equals(that.members)
-                && Arrays.equals(owners, that.owners)
+                && Arrays.equals(ownersByKeys, that.ownersByKeys)
+                && Arrays.equals(overrides, that.overrides)
                 && Arrays.equals(homes, that.homes);
     }
 
@@ -291,9 +329,23 @@ public final class Assignment {
                     newIndex[old] = index;
                 }
             }
-            Reassignment result = new Reassignment(next, renumber(owners, newIndex), renumber(homes, newIndex));
-            boolean moved = result.ownersChanged() || ownerWasForgotten(newIndex);
-            return new Assignment(moved ? epoch + 1 : epoch, next, result.owners(), result.homes());
+            Reassignment result = new Reassignment(next, renumber(ownersByKeys, newIndex), renumber(homes, newIndex));
+            int[] kept = keptOverrides(newIndex, result.homes());
+            boolean moved = ownerWasForgotten(newIndex)
+                    || !Arrays.equals(renumber(owners, newIndex), overridden(result.owners(), kept, next));
+            return new Assignment(moved ? epoch + 1 : epoch, next, result.owners(), result.homes(), kept);
+        }
+
+        /** A new member gets its whole share at once, however many buckets have overrides. */
+        private int[] keptOverrides(int[] newIndex, int[] newHomes) {
+            int[] kept = renumber(overrides, newIndex);
+            int[] oldHomes = renumber(homes, newIndex);
+            for (int bucket = 0; bucket < kept.length; bucket++) {
+                if (oldHomes[bucket] != NONE && oldHomes[bucket] != newHomes[bucket]) {
+                    kept[bucket] = NONE;
+                }
+            }
+            return kept;
         }
 
         private boolean ownerWasForgotten(int[] newIndex) {

@@ -24,19 +24,21 @@ import java.util.Set;
  *   home     varint   the home's number, only in that case
  * </pre>
  *
- * <p>Members are numbered from 1; 0 means none.
+ * <p>Members are numbered from 1; 0 means none. Version 2 is written only for an assignment with overrides. It appends
+ * a varint for each bucket: the number of the member that overrides its owner.
  */
 final class AssignmentFormat {
     private static final int VERSION = 1;
+    private static final int WITH_OVERRIDES = 2;
     private static final int ANONYMOUS = 0;
     private static final int NAMED = 1;
     private static final int ABSENT = 2;
 
     private AssignmentFormat() {}
 
-    static byte[] encode(long epoch, List<Member> members, int[] owners, int[] homes) {
+    static byte[] encode(long epoch, List<Member> members, int[] owners, int[] homes, int[] overrides) {
         SnapshotWriter writer = new SnapshotWriter();
-        writer.writeVarint(VERSION);
+        writer.writeVarint(overrides.length == 0 ? VERSION : WITH_OVERRIDES);
         writer.writeLong(epoch);
         writer.writeVarint(members.size());
         for (Member member : members) {
@@ -57,14 +59,17 @@ final class AssignmentFormat {
                 writer.writeVarint(homes[bucket] + 1);
             }
         }
+        for (int member : overrides) {
+            writer.writeVarint(member + 1);
+        }
         return writer.toByteArray();
     }
 
     static Assignment decode(byte[] bytes) {
         SnapshotReader reader = new SnapshotReader(bytes);
         int version = reader.takeVarint();
-        if (version != VERSION) {
-            throw new RingFormatException(0, "unsupported version " + version + " (expected " + VERSION + ")");
+        if (version != VERSION && version != WITH_OVERRIDES) {
+            throw new RingFormatException(0, "unsupported version " + version + " (expected 1 or 2)");
         }
         long epoch = reader.takeEpoch();
         List<Member> members = readMembers(reader);
@@ -76,8 +81,21 @@ final class AssignmentFormat {
         int[] owners = new int[buckets];
         int[] homes = new int[buckets];
         readBuckets(reader, members, owners, homes);
+        int[] overrides = readOverrides(reader, members.size(), version == WITH_OVERRIDES ? buckets : 0);
         reader.requireEnd();
-        return new Assignment(epoch, members, owners, homes);
+        return new Assignment(epoch, members, owners, homes, overrides);
+    }
+
+    private static int[] readOverrides(SnapshotReader reader, int members, int buckets) {
+        int[] overrides = new int[buckets];
+        for (int bucket = 0; bucket < buckets; bucket++) {
+            int offset = reader.offset();
+            overrides[bucket] = reader.takeVarint() - 1;
+            if (overrides[bucket] >= members) {
+                throw new RingFormatException(offset, "bucket " + bucket + " refers to an unknown member");
+            }
+        }
+        return overrides;
     }
 
     private static List<Member> readMembers(SnapshotReader reader) {

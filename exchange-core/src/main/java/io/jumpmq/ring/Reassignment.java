@@ -70,10 +70,6 @@ final class Reassignment {
         return homes;
     }
 
-    boolean ownersChanged() {
-        return !Arrays.equals(owners, formerOwners);
-    }
-
     static int[] countByMember(int[] byBucket, int members) {
         int[] counts = new int[members];
         for (int member : byBucket) {

@@ -16,13 +16,13 @@ public final class HotKeys {
     static final int ONE_IN = 32;
 
     private static final int COUNTERS = 128;
-    private static final int FADE_AT = 1 << 16;
     private static final int LONGEST_KEY = 256;
 
     /** A key that was seen less often is hot by chance. */
     private static final int MIN_SEEN = 8;
 
     private final Map<KeyBytes, Count> counts = new HashMap<>();
+    private final int fadeAt;
     private long sampled;
 
     /** The count of the keys that gave up their places last. */
@@ -43,13 +43,22 @@ public final class HotKeys {
         private long error;
     }
 
+    HotKeys() {
+        this(1 << 16);
+    }
+
+    /** Halves its counts whenever they add up to {@code fadeAt}. */
+    public HotKeys(int fadeAt) {
+        this.fadeAt = fadeAt;
+    }
+
     /** Whether a message is to be looked at: by chance, so that no rhythm among keys can fool it. */
-    boolean wants() {
+    public boolean wants() {
         return ThreadLocalRandom.current().nextInt(ONE_IN) == 0;
     }
 
     /** Notes the key of a message. */
-    synchronized void see(byte[] bytes) {
+    public synchronized void see(byte[] bytes) {
         KeyBytes key = new KeyBytes(bytes.length <= LONGEST_KEY ? bytes : Arrays.copyOf(bytes, LONGEST_KEY));
         Count count = counts.get(key);
         if (count == null) {
@@ -62,7 +71,7 @@ public final class HotKeys {
             counts.put(key, count);
         }
         count.count++;
-        if (++sampled == FADE_AT) {
+        if (++sampled == fadeAt) {
             sampled /= 2;
             evicted /= 2;
             counts.values().forEach(each -> {

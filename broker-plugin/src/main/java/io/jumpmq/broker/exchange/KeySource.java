@@ -58,6 +58,11 @@ public record KeySource(@Nullable String header, @Nullable String property) {
         return algorithm.hashOfNothing();
     }
 
+    /** A key of any type, as reports show it. */
+    public static byte[] bytes(@Nullable Object key) {
+        return key instanceof byte[] bytes ? bytes : String.valueOf(key).getBytes(UTF_8);
+    }
+
     @Override
     public String toString() {
         return header != null ? "header " + header : property != null ? "property " + property : "routing key";

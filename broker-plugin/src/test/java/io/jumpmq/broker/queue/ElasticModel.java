@@ -6,6 +6,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.ring.Assignment;
@@ -29,6 +30,9 @@ import java.util.TreeMap;
  *   <li>A preview equals the change that follows it.
  *   <li>Nothing is lost, and the queue empties when consumers keep acknowledging.
  * </ol>
+ *
+ * <p>With {@link Balance#LOAD}, 5 and 6 hold apart from the balancer's moves. With {@link Balance#FREE}, every member
+ * counts as the owner of every bucket.
  */
 final class ElasticModel {
     /** A published message. */
@@ -274,12 +278,17 @@ final class ElasticModel {
     void checkBusy(Assignment assignment) {
         Map<String, QueueConsumer> active = activeConsumers();
         for (int bucket = 0; bucket < settings.buckets(); bucket++) {
-            QueueConsumer consumer = active.get(assignment.ownerOf(bucket));
-            if (consumer != null && consumer.hasRoom()) {
-                long oldest = oldest(bucket);
-                require(oldest == Long.MAX_VALUE || !isOpen(bucket, consumer, oldest), "4: not delivered", oldest);
+            long oldest = oldest(bucket);
+            for (QueueConsumer consumer : active.values()) {
+                if (oldest != Long.MAX_VALUE && consumer.hasRoom() && owns(assignment, consumer, bucket)) {
+                    require(!isOpen(bucket, consumer, oldest), "4: not delivered", oldest);
+                }
             }
         }
+    }
+
+    boolean owns(Assignment assignment, QueueConsumer consumer, int bucket) {
+        return settings.balance() == Balance.FREE || idOf(consumer).equals(assignment.ownerOf(bucket));
     }
 
     /** Checks what operators see. */
@@ -294,7 +303,10 @@ final class ElasticModel {
                     bucket.ready() == ready[bucket.number()] && bucket.unsettled() == out[bucket.number()],
                     "wrong counts",
                     bucket);
-            readyByOwner.merge(bucket.owner(), bucket.ready(), Integer::sum);
+            readyByOwner.merge(
+                    settings.balance() == Balance.FREE ? bucket.holder() : bucket.owner(),
+                    bucket.ready(),
+                    Integer::sum);
         }
         for (ElasticSnapshot.Member member : snapshot.members()) {
             require(member.ready() == readyByOwner.getOrDefault(member.id(), 0), "wrong backlog", member);

@@ -16,6 +16,7 @@ import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
@@ -58,7 +59,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                     oneOf(0, 1, 1, 1, 3),
                     oneOf(0, 0, 300),
                     oneOf(0, 500, 3_600_000),
-                    Map.of()),
+                    Map.of(),
+                    oneOf(List.of(Balance.values())),
+                    false),
             keys);
     private final BucketLog log = new BucketLog();
     private final RecordingTarget target = new RecordingTarget(this::deadLetter);
@@ -104,8 +107,21 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     protected void run() {
         for (int step = 0; step < STEPS; step++) {
             step(random.nextInt(100));
+            if (step == STEPS / 2 && model.settings.balance() == Balance.LOAD) {
+                surge();
+            }
         }
         drain();
+    }
+
+    /** Enough traffic and time for the balancer to act. */
+    private void surge() {
+        for (int message = 1; message <= 300; message++) {
+            publish();
+            settle();
+            answerLoad();
+            passTime(50);
+        }
     }
 
     private void step(int choice) {
@@ -145,7 +161,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         trace("  " + consumer.tag() + " gets " + delivery.position() + " of bucket " + delivery.bucket());
         model.delivered(consumer, delivery, now);
         receivers.put(delivery.bucket(), consumer);
-        counts.add("deliveries");
+        counts.add("deliveries by " + model.settings.balance().text());
     }
 
     @Override
@@ -205,16 +221,18 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         queue.pageOut(keepBytes);
         if (queue.nextDeadline()
                 <= now) { // Only a load can tell whether the oldest has expired, so the alarm fires at once.
+            checkReceivers(snapshot().assignment());
             queue.tick(now);
         }
         ElasticSnapshot snapshot = snapshot();
         Assignment before = assignment;
         assignment = snapshot.assignment();
-        model.checkMembers(before, assignment, now);
-        Map<String, QueueConsumer> active = model.activeConsumers();
-        receivers.forEach((bucket, consumer) -> require(
-                active.get(assignment.ownerOf(bucket)) == consumer, "delivered to another than the owner", bucket));
-        receivers.clear();
+        boolean byLoad = model.settings.balance() == Balance.LOAD;
+        model.checkMembers(before.withoutOverrides(), byLoad ? assignment.withoutOverrides() : assignment, now);
+        if (byLoad && assignment.members().equals(before.members())) {
+            counts.add("moves by load", assignment.forEachMove(before, (bucket, from, to) -> {}));
+        }
+        checkReceivers(assignment);
         require(queue.ready() == model.readyCount(), "8: wrong number of ready messages", queue.ready());
         require(queue.nextDeadline() > now, "a deadline has passed", queue.nextDeadline());
         if (log.answers.isEmpty() && hasMemory) {
@@ -225,6 +243,15 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             model.checkSnapshot(snapshot);
             counts.add("hand-overs that wait", snapshot.figures().bucketsWaiting());
         }
+    }
+
+    private void checkReceivers(Assignment owners) {
+        Map<String, QueueConsumer> active = model.activeConsumers();
+        receivers.forEach((bucket, consumer) -> require(
+                active.containsValue(consumer) && model.owns(owners, consumer, bucket),
+                "delivered to another than the owner",
+                bucket));
+        receivers.clear();
     }
 
     private ElasticSnapshot snapshot() {
@@ -456,11 +483,20 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         } else {
             weights.clear();
         }
+        Balance balance = !isPreviewed && percent(30) ? oneOf(List.of(Balance.values())) : old.balance();
         int prefetch = percent(3) ? oneOf(0, 1, 2) : old.bucketPrefetch();
         model.promisesOrder &= prefetch == 1;
         Assignment preview = snapshot().preview(0, List.of(), set).after();
-        model.settings =
-                new ElasticSettings(old.buckets(), null, null, prefetch, old.graceMillis(), old.ttlMillis(), weights);
+        model.settings = new ElasticSettings(
+                old.buckets(),
+                null,
+                null,
+                prefetch,
+                old.graceMillis(),
+                old.ttlMillis(),
+                weights,
+                balance,
+                old.assignmentHeaders());
         queue.update(rules.elastic(model.settings).settings(), now);
         counts.add(MEMBERSHIP);
         afterCall("settings " + model.settings);

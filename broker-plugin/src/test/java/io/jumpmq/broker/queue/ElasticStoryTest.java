@@ -27,6 +27,8 @@ class ElasticStoryTest {
             assertThat(counts.of(ElasticStory.MEMBERSHIP)).isGreaterThanOrEqualTo(membershipEvents);
             for (String event : List.of(
                     "hand-overs that wait",
+                    "moves by load",
+                    "deliveries by free",
                     "loads",
                     "gets",
                     "drains",

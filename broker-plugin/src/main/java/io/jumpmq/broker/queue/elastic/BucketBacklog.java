@@ -22,6 +22,7 @@ public final class BucketBacklog implements Backlog {
     final BucketPaging paging;
     final BucketLoads loads;
     final KeySpread keys;
+    final TrafficMeter meter;
     final ArrivalTimes arrivals = new ArrivalTimes();
     private final Sum total = new Sum();
 
@@ -32,6 +33,7 @@ public final class BucketBacklog implements Backlog {
         this.paging = new BucketPaging(buckets, pager);
         this.loads = new BucketLoads(buckets, paging, pager, output);
         this.keys = new KeySpread(settings, output::report);
+        this.meter = new TrafficMeter(settings.buckets(), members.roster::measured);
     }
 
     @Override
@@ -74,7 +76,9 @@ public final class BucketBacklog implements Backlog {
     public QueueEntry newEntry(
             Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis) {
         arrivals.note(position, nowMillis);
-        return new BucketEntry(message, position, expiresAtMillis, stamp, keys.bucketOf(message, nowMillis));
+        int bucket = keys.bucketOf(message, nowMillis);
+        meter.count(bucket, nowMillis);
+        return new BucketEntry(message, position, expiresAtMillis, stamp, bucket);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.elastic;
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -15,10 +16,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The lines of an elastic queue, their owners, and the heaps that order them. Every change of a line ends in {@link #place}, which
  * keeps this true: a line is in one of its owner's heaps exactly if the owner's active consumer may get its oldest message.
+ *
+ * <p>With {@link Balance#FREE}, a line's owner is its holder's member, or else the {@link #pool}.
  */
 final class Buckets {
     /** The lines that have ready messages. */
     final BucketHeap byAge;
+
+    /** Stands for all members: any of them may take a line from its heaps. */
+    final ElasticMember pool;
+
+    private final int[] heapSlots;
 
     /** Each is created with its first message. */
     private final @Nullable BucketLine[] lines;
@@ -33,18 +41,30 @@ final class Buckets {
 
     private long gate = Backlog.NO_GATE;
     private int limit;
+    private boolean isFree;
     private int busyMembers;
 
     Buckets(ElasticSettings settings) {
         this.lines = new BucketLine[settings.buckets()];
         this.owners = new ElasticMember[settings.buckets()];
         this.byAge = new BucketHeap(new int[settings.buckets()]);
+        this.heapSlots = new int[settings.buckets()];
+        this.pool = new ElasticMember("", heapSlots);
         adopt(settings);
     }
 
     /** Takes effect with the next {@link #reassign}. */
     void adopt(ElasticSettings settings) {
         limit = settings.bucketPrefetch() == 0 ? Integer.MAX_VALUE : settings.bucketPrefetch();
+        isFree = settings.balance() == Balance.FREE;
+    }
+
+    boolean isFree() {
+        return isFree;
+    }
+
+    ElasticMember newMember(String id) {
+        return new ElasticMember(id, heapSlots);
     }
 
     /** See {@link Backlog#setGate}. */
@@ -90,11 +110,18 @@ final class Buckets {
         return owners[line.number];
     }
 
-    /** The consumer that may get the message at this position now, if it has capacity. */
-    @Nullable QueueConsumer receiverOf(BucketLine line, long position) {
+    /** The line's owner, if that may get the message at this position once it has capacity. */
+    @Nullable ElasticMember receiverOf(BucketLine line, long position) {
         ElasticMember owner = owners[line.number];
         QueueConsumer consumer = owner == null ? null : owner.active;
-        return consumer != null && !isGated(position) && line.isOpenTo(consumer, position, limit) ? consumer : null;
+        boolean isOpen =
+                owner == pool ? line.unsettled() == 0 : consumer != null && line.isOpenTo(consumer, position, limit);
+        return isOpen ? owner : null;
+    }
+
+    /** The first of the member's and the pool's lines that are in memory; there must be one. */
+    BucketLine nextFor(ElasticMember member) {
+        return line((pool.inMemory.firstPosition() < member.inMemory.firstPosition() ? pool : member).inMemory.first());
     }
 
     /** How many members have ready messages. */
@@ -121,17 +148,33 @@ final class Buckets {
 
     /** A line has gained so many ready messages, or lost them if that is negative. */
     void changed(BucketLine line, int messages) {
-        ElasticMember owner = owners[line.number];
-        if (owner != null) {
-            busyMembers += Integer.signum(owner.ready + messages) - Integer.signum(owner.ready);
-            owner.busyLines += Integer.signum(line.count()) - Integer.signum(line.count() - messages);
-            owner.ready += messages;
-        }
+        recount(owners[line.number], line.count() - messages, line.count());
         place(line);
+    }
+
+    /** The number of an owner's ready messages in one line has changed. */
+    private void recount(@Nullable ElasticMember owner, int before, int after) {
+        if (owner != null) {
+            busyMembers += Integer.signum(owner.ready + after - before) - Integer.signum(owner.ready);
+            owner.busyLines += Integer.signum(after) - Integer.signum(before);
+            owner.ready += after - before;
+        }
+    }
+
+    private void transfer(BucketLine line, @Nullable ElasticMember owner) {
+        if (owners[line.number] != owner) {
+            recount(owners[line.number], line.count(), 0);
+            recount(owner, 0, line.count());
+            owners[line.number] = owner;
+        }
     }
 
     /** Puts a line into the heaps that it belongs in, and wakes its owner if it is deliverable. */
     void place(BucketLine line) {
+        if (isFree) {
+            QueueConsumer holder = line.holder();
+            transfer(line, holder == null ? pool : ElasticMember.of(holder));
+        }
         long head = line.headPosition();
         BucketHeap heap = null;
         if (head == PositionLine.NONE) {
@@ -154,21 +197,18 @@ final class Buckets {
     }
 
     /** Gives each bucket its owner. Costs O(buckets), however many messages wait. */
-    void reassign(List<ElasticMember> members, IntFunction<@Nullable ElasticMember> ownerOf, long nowMillis) {
-        busyMembers = 0;
-        for (ElasticMember member : members) {
-            member.ready = 0;
-            member.busyLines = 0;
-        }
+    void reassign(IntFunction<@Nullable ElasticMember> ownerOf, long nowMillis) {
         for (int number = 0; number < lines.length; number++) {
-            ElasticMember owner = ownerOf.apply(number);
-            owners[number] = owner;
+            ElasticMember owner = isFree ? pool : ownerOf.apply(number);
             BucketLine line = lines[number];
-            if (line != null) {
+            if (line == null) {
+                owners[number] = owner;
+            } else {
                 boolean waits =
                         line.holder() != null && owner != null && owner.active != null && owner.active != line.holder();
                 line.waitingSinceMillis = waits ? Math.min(line.waitingSinceMillis, nowMillis) : QueueEntry.NEVER;
-                changed(line, line.count());
+                transfer(line, owner);
+                place(line);
             }
         }
     }

@@ -153,13 +153,10 @@ public final class ElasticFeed implements Feed {
     }
 
     private void serve(ElasticMember member, Deliveries deliveries, long nowMillis) {
-        QueueConsumer consumer = member.active;
-        if (consumer == null) {
-            return;
-        }
+        QueueConsumer consumer = members.withCapacity(member);
         boolean hasDelivered = false;
-        while (!member.inMemory.isEmpty() && consumer.hasRoom()) {
-            BucketLine line = buckets.line(member.inMemory.first());
+        for (; consumer != null && !member.inMemory.isEmpty(); consumer = members.withCapacity(member)) {
+            BucketLine line = buckets.nextFor(Objects.requireNonNull(ElasticMember.of(consumer)));
             if (hasExpired(line, nowMillis)) {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
             } else if (consumer.takesTurn()) {
@@ -167,8 +164,9 @@ public final class ElasticFeed implements Feed {
                 hasDelivered = true;
             }
         }
-        if (hasDelivered || consumer.hasRoom()) {
+        if (hasDelivered || consumer != null) {
             loads.supply(member);
+            loads.supply(buckets.pool);
         }
     }
 
@@ -186,7 +184,10 @@ public final class ElasticFeed implements Feed {
     @Override
     public boolean isLoadingFor(QueueConsumer consumer) {
         ElasticMember member = ElasticMember.of(consumer);
-        return loads.isInFlight() && member != null && member.active == consumer && !member.pagedOut.isEmpty();
+        return loads.isInFlight()
+                && member != null
+                && member.active == consumer
+                && !(member.pagedOut.isEmpty() && buckets.pool.pagedOut.isEmpty());
     }
 
     // Gets.

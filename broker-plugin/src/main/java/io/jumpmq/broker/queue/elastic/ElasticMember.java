@@ -27,6 +27,9 @@ final class ElasticMember implements QueueConsumer.Member {
     /** How many of its buckets have ready messages. */
     int busyLines;
 
+    /** Its recent deliveries, counted while buckets have no owners. */
+    int delivered;
+
     /** Whether it is among the members that {@link Buckets} has woken. */
     boolean isAwake;
 

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.consumer.RoundRobin;
 import io.jumpmq.broker.queue.delivery.Dispatcher;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -24,10 +25,15 @@ public final class ElasticMembers implements Dispatcher {
     /** The member that is least behind is sought again after so many questions, and one more for each member. */
     private static final int LEAST_BEHIND_REUSES = 16;
 
+    /** The members' counts of deliveries are halved after so many for each member. */
+    private static final int FADE_DELIVERIES = 1_024;
+
     final Roster roster;
     private final Buckets buckets;
-    private final int[] heapSlots;
     private final Map<String, ElasticMember> byId = new HashMap<>();
+
+    /** The active consumers, which take turns at the pool. */
+    private final RoundRobin turns = new RoundRobin();
 
     /** The members that are present, the oldest first. Any thread may read it. */
     private volatile List<ElasticMember> present = List.of();
@@ -39,12 +45,12 @@ public final class ElasticMembers implements Dispatcher {
     private int leastBehindUses;
     private @Nullable QueueConsumer exclusive;
     private long lastToken;
+    private int deliveriesSinceFade;
     private long bucketsMoved;
 
     ElasticMembers(ElasticSettings settings, Buckets buckets, MessageLog log, QueueOutput output) {
         this.roster = new Roster(settings, log::saveTable, output::report);
         this.buckets = buckets;
-        this.heapSlots = new int[settings.buckets()];
     }
 
     @Override
@@ -66,7 +72,7 @@ public final class ElasticMembers implements Dispatcher {
     }
 
     private ElasticMember member(String id) {
-        return byId.computeIfAbsent(id, unused -> new ElasticMember(id, heapSlots));
+        return byId.computeIfAbsent(id, buckets::newMember);
     }
 
     @Override
@@ -81,10 +87,14 @@ public final class ElasticMembers implements Dispatcher {
 
     private void activate(ElasticMember member) {
         QueueConsumer active = member.consumers.isEmpty() ? null : member.consumers.get(0);
+        if (member.active != null) {
+            turns.exit(member.active);
+        }
         member.active = active;
         if (active == null) {
             roster.disconnect(member.id);
         } else {
+            turns.enter(active);
             roster.connect(member.id, active.options());
         }
     }
@@ -99,7 +109,9 @@ public final class ElasticMembers implements Dispatcher {
             return;
         }
         Assignment after = roster.assignment();
-        after.forEachMove(before, (bucket, from, to) -> bucketsMoved += from != null && to != null ? 1 : 0);
+        if (!buckets.isFree()) {
+            after.forEachMove(before, (bucket, from, to) -> bucketsMoved += from != null && to != null ? 1 : 0);
+        }
         List<ElasticMember> members = after.members().stream()
                 .filter(Assignment.Member::present)
                 .map(member -> member(member.id()))
@@ -108,34 +120,64 @@ public final class ElasticMembers implements Dispatcher {
         working = new ArrayList<>();
         for (ElasticMember member : members) {
             byId.put(member.id, member);
-            boolean works = member.active != null && after.bucketsOf(member.id) > 0;
+            boolean works = member.active != null && (buckets.isFree() || after.bucketsOf(member.id) > 0);
             member.consumers.forEach(consumer -> consumer.standsBy = !works || consumer != member.active);
             if (works) {
                 working.add(member);
+                resume(member.active);
             }
         }
         present = members;
         leastBehind = null;
-        buckets.reassign(members, bucket -> byId.get(after.ownerOf(bucket)), nowMillis);
+        buckets.reassign(bucket -> byId.get(after.ownerOf(bucket)), nowMillis);
     }
 
     @Override
     public @Nullable QueueConsumer next(QueueEntry entry) {
         BucketLine line = buckets.line(entry.bucket());
-        QueueConsumer consumer = line.count() == 0 ? buckets.receiverOf(line, entry.position()) : null;
-        return consumer != null && consumer.takesTurn() ? consumer : null;
+        ElasticMember owner = line.count() == 0 ? buckets.receiverOf(line, entry.position()) : null;
+        QueueConsumer consumer;
+        do {
+            consumer = owner == null ? null : withCapacity(owner);
+        } while (consumer != null && !consumer.takesTurn());
+        return consumer;
+    }
+
+    /** The consumer that is next for the lines of a member or of the pool; null if none has capacity. */
+    @Nullable QueueConsumer withCapacity(ElasticMember owner) {
+        if (owner != buckets.pool) {
+            return owner.active != null && owner.active.hasRoom() ? owner.active : null;
+        }
+        QueueConsumer consumer = turns.first();
+        while (consumer != null && !consumer.hasRoom()) {
+            turns.leave(consumer);
+            consumer = turns.first();
+        }
+        return consumer;
     }
 
     @Override
     public void served(QueueConsumer consumer) {
-        // Members do not take turns.
+        if (buckets.isFree()) {
+            turns.leave(consumer);
+            turns.join(consumer);
+            Objects.requireNonNull(ElasticMember.of(consumer)).delivered++;
+            if (++deliveriesSinceFade >= FADE_DELIVERIES * byId.size()) {
+                deliveriesSinceFade = 0;
+                byId.values().forEach(member -> member.delivered /= 2);
+            }
+        }
     }
 
     @Override
     public void resume(@Nullable QueueConsumer consumer) {
         ElasticMember member = ElasticMember.of(consumer);
-        if (member != null) {
+        if (consumer != null && member != null) {
             buckets.wake(member);
+            if (buckets.isFree()) {
+                turns.join(consumer);
+                buckets.wake(buckets.pool);
+            }
         }
     }
 
@@ -149,6 +191,9 @@ public final class ElasticMembers implements Dispatcher {
      * by this, so a slow member does not slow down the others.
      */
     long commonLag() {
+        if (buckets.isFree()) {
+            return working.isEmpty() ? 0 : buckets.pool.ready;
+        }
         if (leastBehind == null || ++leastBehindUses > LEAST_BEHIND_REUSES + working.size()) {
             leastBehindUses = 0;
             for (ElasticMember member : working) {

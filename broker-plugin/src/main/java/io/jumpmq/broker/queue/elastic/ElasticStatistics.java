@@ -3,14 +3,21 @@ package io.jumpmq.broker.queue.elastic;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
+import io.jumpmq.broker.queue.stats.ElasticLoad;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot.State;
 import io.jumpmq.ring.Assignment;
+import io.jumpmq.ring.Traffic;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Describes an elastic queue to operators. Each answer costs O(buckets + members). */
 public final class ElasticStatistics {
@@ -38,14 +45,16 @@ public final class ElasticStatistics {
 
     public static ElasticSnapshot snapshot(BucketBacklog ready, long nowMillis) {
         Assignment assignment = ready.members.roster.assignment();
+        IntFunction<@Nullable String> ownerOf = ready.buckets.isFree() ? bucket -> null : assignment::ownerOf;
         List<ElasticSnapshot.Bucket> buckets = new ArrayList<>(ready.buckets.size());
         for (int number = 0; number < ready.buckets.size(); number++) {
-            buckets.add(new ElasticSnapshot.Bucket(number, assignment.ownerOf(number), null, 0, 0, -1));
+            buckets.add(new ElasticSnapshot.Bucket(number, ownerOf.apply(number), null, 0, 0, -1));
         }
         Map<String, Integer> unsettled = new HashMap<>();
         Map<String, Long> oldest = new HashMap<>();
+        Set<ElasticMember> behind = new HashSet<>();
         ready.buckets.forEach(line -> {
-            String owner = assignment.ownerOf(line.number);
+            String owner = ownerOf.apply(line.number);
             QueueConsumer consumer = line.holder();
             ElasticMember holding = ElasticMember.of(consumer);
             String holder = holding == null ? null : holding.id;
@@ -56,25 +65,46 @@ public final class ElasticStatistics {
             if (holder != null) {
                 unsettled.merge(holder, line.unsettled(), Integer::sum);
             }
-            if (owner != null && line.count() > 0) {
-                oldest.merge(owner, line.headPosition(), Math::min);
+            ElasticMember awaited = ready.buckets.ownerOf(line);
+            if (awaited != null && line.count() > 0) {
+                behind.add(awaited);
+                oldest.merge(awaited.id, line.headPosition(), Math::min);
             }
         });
+        Map<String, Integer> backlogs = new HashMap<>();
+        behind.forEach(member -> backlogs.merge(member.id, member.ready, Integer::sum));
         List<ElasticSnapshot.Member> members = new ArrayList<>();
         for (Assignment.Member member : assignment.members()) {
             Long position = oldest.get(member.id());
             long age = position == null ? 0 : ready.arrivals.ageMillis(position, nowMillis);
-            members.add(describe(ready, member, unsettled.getOrDefault(member.id(), 0), age));
+            members.add(describe(
+                    ready, member, backlogs.getOrDefault(member.id(), 0), unsettled.getOrDefault(member.id(), 0), age));
         }
-        return new ElasticSnapshot(assignment, members, buckets, figures(ready));
+        return new ElasticSnapshot(assignment, members, buckets, figures(ready), load(ready));
+    }
+
+    private static ElasticLoad load(BucketBacklog ready) {
+        Roster roster = ready.members.roster;
+        Traffic traffic = ready.meter.traffic();
+        Map<String, Double> byMember = ready.buckets.isFree()
+                ? sharesOfDeliveries(ready.members.present())
+                : ElasticLoad.byOwner(roster.assignment(), traffic);
+        return new ElasticLoad(roster.balance(), traffic, byMember, ready.keys.hotKeys(traffic));
+    }
+
+    private static Map<String, Double> sharesOfDeliveries(List<ElasticMember> members) {
+        double total = Math.max(
+                1, members.stream().mapToDouble(member -> member.delivered).sum());
+        return members.stream().collect(Collectors.toMap(member -> member.id, member -> member.delivered / total));
     }
 
     private static ElasticSnapshot.Member describe(
-            BucketBacklog ready, Assignment.Member member, int unsettled, long oldestMillis) {
+            BucketBacklog ready, Assignment.Member member, int backlog, int unsettled, long oldestMillis) {
         ElasticMember present = ready.members.find(member.id());
         List<QueueConsumer> consumers = present == null ? List.of() : present.consumers;
-        int buckets = ready.members.roster.assignment().bucketsOf(member.id());
-        State connected = buckets == 0 ? State.STANDBY : State.ACTIVE;
+        int buckets =
+                ready.buckets.isFree() ? 0 : ready.members.roster.assignment().bucketsOf(member.id());
+        State connected = buckets == 0 && !ready.buckets.isFree() ? State.STANDBY : State.ACTIVE;
         return new ElasticSnapshot.Member(
                 member.id(),
                 member.named(),
@@ -83,7 +113,7 @@ public final class ElasticStatistics {
                 consumers.isEmpty() ? 0 : consumers.get(0).options().weight(),
                 consumers.stream().map(QueueConsumer::tag).toList(),
                 buckets,
-                present == null ? 0 : present.ready,
+                backlog,
                 unsettled,
                 oldestMillis);
     }

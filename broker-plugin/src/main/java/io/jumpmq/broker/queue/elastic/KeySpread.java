@@ -1,14 +1,21 @@
 package io.jumpmq.broker.queue.elastic;
 
+import io.jumpmq.broker.exchange.HotKeys;
 import io.jumpmq.broker.exchange.KeySource;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.metrics.QueueEvent;
+import io.jumpmq.ring.Traffic;
 import io.jumpmq.ring.hash.ElasticHash;
 import io.jumpmq.ring.hash.HashAlgorithm;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
 import java.util.function.Consumer;
 
-/** Finds each published message's bucket, and notices when nearly all of them fall into one. */
+/** Finds each published message's bucket, samples the keys, and notices when one bucket gets nearly all. */
 public final class KeySpread {
     /** So many messages are judged together. */
     private static final int WINDOW = 1_000;
@@ -17,6 +24,14 @@ public final class KeySpread {
     private static final int CROWDED_LEAD = WINDOW * 8 / 10;
 
     private static final long WARNING_INTERVAL_MILLIS = 3_600_000;
+
+    private static final double HOT_SHARE = 0.01;
+
+    /** Enough to find a key with {@link #HOT_SHARE}; with more, a new hot key would show later. */
+    private static final int HOT_KEY_SAMPLES = 4_096;
+
+    /** Each key follows its bucket's number, which a shortened key or the text of a number does not reveal. */
+    private final HotKeys sample = new HotKeys(HOT_KEY_SAMPLES);
 
     private final int buckets;
     private final KeySource source;
@@ -47,7 +62,27 @@ public final class KeySpread {
         withoutKey += hasKey ? 0 : 1;
         int bucket = ElasticHash.bucket(KeySource.hash(HashAlgorithm.JUMP, hasKey ? key : ""), buckets);
         vote(bucket, nowMillis);
+        if (sample.wants()) {
+            byte[] bytes = KeySource.bytes(hasKey ? key : "");
+            sample.see(ByteBuffer.allocate(Character.BYTES + bytes.length)
+                    .putChar((char) bucket)
+                    .put(bytes)
+                    .array());
+        }
         return bucket;
+    }
+
+    /** The hottest first. A key's share is capped by its bucket's, which is exact and shows sooner that it fell. */
+    List<HotKey> hotKeys(Traffic traffic) {
+        return sample.atLeast(HOT_SHARE).stream()
+                .map(hot -> {
+                    int bucket = ByteBuffer.wrap(hot.key()).getChar();
+                    byte[] key = Arrays.copyOfRange(hot.key(), Character.BYTES, hot.key().length);
+                    return new HotKey(key, bucket, Math.min(hot.share(), traffic.share(bucket)));
+                })
+                .filter(hot -> hot.share() >= HOT_SHARE)
+                .sorted(Comparator.comparingDouble(HotKey::share).reversed())
+                .toList();
     }
 
     private void vote(int bucket, long nowMillis) {

@@ -1,14 +1,18 @@
 package io.jumpmq.broker.queue.elastic;
 
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;
+import io.jumpmq.ring.Balancer;
 import io.jumpmq.ring.RingFormatException;
+import io.jumpmq.ring.Traffic;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps an elastic queue's {@link Assignment} in line with the members that have consumers, with their grace periods and with the
@@ -30,6 +34,10 @@ public final class Roster {
 
     private ElasticSettings settings;
     private Assignment assignment;
+
+    /** The traffic that the next review balances. */
+    private @Nullable Traffic unbalanced;
+
     private long reviewAtMillis = NEVER;
     private long saveAtMillis = NEVER;
     private long savedAtMillis = NOW;
@@ -62,6 +70,18 @@ public final class Roster {
     public void adopt(ElasticSettings next) {
         settings = next;
         reviewAtMillis = NOW;
+    }
+
+    Balance balance() {
+        return settings.balance();
+    }
+
+    /** A round of traffic has ended. */
+    void measured(Traffic traffic) {
+        if (balance() == Balance.LOAD) {
+            unbalanced = traffic;
+            reviewAtMillis = NOW;
+        }
     }
 
     /** A member has a new active consumer, with these options. */
@@ -118,13 +138,26 @@ public final class Roster {
             }
         }
         connected.forEach((id, options) -> edit.join(id, weightOf(id, options.weight()), options.id() != null));
-        assignment = edit.forgetAbsentSince(nowMillis - settings.ttlMillis()).apply();
+        Assignment edited =
+                edit.forgetAbsentSince(nowMillis - settings.ttlMillis()).apply();
+        assignment = balanced(edited);
+        unbalanced = null;
         disconnectedAt = inGrace;
         reviewAtMillis = nextExpiryMillis();
-        if (!assignment.members().equals(before.members())) {
+        if (!assignment.equals(before)) {
             saveAtMillis = Math.max(nowMillis, savedAtMillis + SAVE_INTERVAL_MILLIS);
-            events.accept(new QueueEvent.Reassigned(before, assignment));
         }
+        if (!edited.members().equals(before.members()) && balance() != Balance.FREE) {
+            events.accept(new QueueEvent.Reassigned(before, edited));
+        }
+    }
+
+    /** A member in its grace period neither gives nor takes buckets. */
+    private Assignment balanced(Assignment edited) {
+        if (balance() != Balance.LOAD) {
+            return edited.withoutOverrides();
+        }
+        return unbalanced == null ? edited : Balancer.rebalance(edited, unbalanced, connected.keySet());
     }
 
     private int weightOf(String id, int ownWeight) {

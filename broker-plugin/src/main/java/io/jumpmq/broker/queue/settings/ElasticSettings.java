@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param graceMillis how long the buckets of a named member wait for it after its last consumer has left
  * @param ttlMillis how long an absent named member is remembered after that
  * @param operatorWeights by member id; these override the consumers' own weights
+ * @param assignmentHeaders whether all consumers get them, as if each had asked
  */
 public record ElasticSettings(
         int buckets,
@@ -20,7 +21,9 @@ public record ElasticSettings(
         int bucketPrefetch,
         long graceMillis,
         long ttlMillis,
-        Map<String, Integer> operatorWeights) {
+        Map<String, Integer> operatorWeights,
+        Balance balance,
+        boolean assignmentHeaders) {
     /** The one property that a consistent-hash exchange cannot hash. */
     public static final String GROUP_ID = "group_id";
 
@@ -28,5 +31,26 @@ public record ElasticSettings(
 
     public ElasticSettings {
         operatorWeights = Map.copyOf(operatorWeights);
+    }
+
+    /** Balanced by keys, without assignment headers. */
+    public ElasticSettings(
+            int buckets,
+            @Nullable String hashHeader,
+            @Nullable String hashProperty,
+            int bucketPrefetch,
+            long graceMillis,
+            long ttlMillis,
+            Map<String, Integer> operatorWeights) {
+        this(
+                buckets,
+                hashHeader,
+                hashProperty,
+                bucketPrefetch,
+                graceMillis,
+                ttlMillis,
+                operatorWeights,
+                Balance.KEYS,
+                false);
     }
 }

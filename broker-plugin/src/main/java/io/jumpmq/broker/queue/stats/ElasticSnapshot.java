@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.stats;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.hash.ElasticHash;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param buckets by number
  */
 public record ElasticSnapshot(
-        Assignment assignment, List<Member> members, List<Bucket> buckets, ElasticFigures figures) {
+        Assignment assignment, List<Member> members, List<Bucket> buckets, ElasticFigures figures, ElasticLoad load) {
 
     /** Whether a member receives messages. */
     public enum State {
@@ -53,7 +54,7 @@ public record ElasticSnapshot(
     /**
      * One bucket.
      *
-     * @param owner a member's id; null while no member is present
+     * @param owner a member's id; null while no member is present, or buckets have no owners
      * @param holder the id of the member whose consumer has its unsettled deliveries, even if that member has left. Null if there are
      *     none, or they were fetched
      * @param waitedMillis how long its owner has waited for the holder; -1 if no hand-over waits
@@ -66,8 +67,15 @@ public record ElasticSnapshot(
      *
      * @param bucketsMoved how many buckets get another owner
      * @param messagesMoved the ready messages in these
+     * @param loadMoved their share of the recent messages
+     * @param hotKeys the hot keys in these
      */
-    public record Preview(Assignment after, int bucketsMoved, long messagesMoved) {}
+    public record Preview(
+            Assignment after,
+            int bucketsMoved,
+            long messagesMoved,
+            double loadMoved,
+            List<ElasticLoad.HotKey> hotKeys) {}
 
     /** The bucket of a key that is a routing key or a text. */
     public Bucket locate(byte[] key) {
@@ -116,8 +124,15 @@ public record ElasticSnapshot(
         for (int i = 1; i <= add; i++) {
             after = after.join(MemberOptions.ANONYMOUS_PREFIX + "new-" + i, 1, false);
         }
-        long[] messages = {0};
-        int moved = after.forEachMove(assignment, (bucket, from, to) -> messages[0] += buckets.get(bucket).ready);
-        return new Preview(after, moved, messages[0]);
+        BitSet moved = new BitSet();
+        if (load.hasOwners()) {
+            after.forEachMove(assignment, (bucket, from, to) -> moved.set(bucket));
+        }
+        return new Preview(
+                after,
+                moved.cardinality(),
+                moved.stream().mapToLong(bucket -> buckets.get(bucket).ready).sum(),
+                Math.min(1, moved.stream().mapToDouble(load.traffic()::share).sum()),
+                load.hotKeys().stream().filter(hot -> moved.get(hot.bucket())).toList());
     }
 }

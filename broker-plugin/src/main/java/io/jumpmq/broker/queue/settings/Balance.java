@@ -1,0 +1,27 @@
+package io.jumpmq.broker.queue.settings;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+
+/** How an elastic queue shares its buckets among its members: the values of {@code x-balance}. */
+public enum Balance {
+    /** The number of a member's buckets follows its weight. */
+    KEYS,
+    /** Buckets move until a member's share of the messages follows its weight. */
+    LOAD,
+    /** Buckets have no owners: any member with capacity gets the oldest bucket without a holder. */
+    FREE;
+
+    public static final List<String> TEXTS =
+            Arrays.stream(values()).map(Balance::text).toList();
+
+    /** The value for one of {@link #TEXTS}. */
+    public static Balance of(String text) {
+        return valueOf(text.toUpperCase(Locale.ROOT));
+    }
+
+    public String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

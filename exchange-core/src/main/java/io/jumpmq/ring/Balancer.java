@@ -1,0 +1,156 @@
+package io.jumpmq.ring;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Moves buckets until the members' loads follow their weights. A member's <i>level</i> is its load divided by the load
+ * that its weight asks for.
+ *
+ * <ol>
+ *   <li>A member is overloaded if its level exceeds {@value #START_LEVEL}, and is three standard errors above
+ *       {@value #STOP_LEVEL}.
+ *   <li>The busiest of these gives away the bucket that most lowers the higher of its own and the taker's level.
+ *   <li>It stops at {@value #STOP_LEVEL}, or when no move helps. One call moves at most 1 % of the buckets, or {@value
+ *       #MIN_BUDGET} if that is more.
+ * </ol>
+ */
+public final class Balancer {
+    private static final double START_LEVEL = 1.07;
+    private static final double STOP_LEVEL = 1.02;
+    private static final double STANDARD_ERRORS = 3;
+    private static final int MIN_BUDGET = 8;
+
+    /** A move that lowers a level by less than this is not worth a hand-over. */
+    private static final double MIN_GAIN = 1e-6;
+
+    private record Bucket(int number, double load) {}
+
+    private record Move(Bucket bucket, Member giver, Member taker) {
+        double peak() {
+            return Math.max(giver.levelWith(-bucket.load), taker.levelWith(bucket.load));
+        }
+    }
+
+    private static final class Member {
+        final String id;
+        final int weight;
+
+        /** What it can give away; empty unless it is overloaded. */
+        final NavigableSet<Bucket> buckets =
+                new TreeSet<>(Comparator.comparingDouble(Bucket::load).thenComparingInt(Bucket::number));
+
+        double load;
+        double variance;
+        double target;
+
+        Member(Assignment.Member member) {
+            this.id = member.id();
+            this.weight = member.weight();
+        }
+
+        double level() {
+            return levelWith(0);
+        }
+
+        double levelWith(double change) {
+            return (load + change) / target;
+        }
+
+        boolean isOverloaded() {
+            return level() > START_LEVEL && levelWith(-STANDARD_ERRORS * Math.sqrt(variance)) > STOP_LEVEL;
+        }
+    }
+
+    private final Map<String, Member> members = new LinkedHashMap<>();
+
+    private Balancer(Assignment assignment, Traffic traffic, Set<String> working) {
+        assignment.members().stream()
+                .filter(member -> member.present() && working.contains(member.id()))
+                .forEach(member -> members.put(member.id(), new Member(member)));
+        for (int bucket = 0; bucket < assignment.bucketCount(); bucket++) {
+            Member owner = members.get(assignment.ownerOf(bucket));
+            if (owner != null) {
+                owner.load += traffic.share(bucket);
+                owner.variance += Math.pow(traffic.error(bucket), 2);
+            }
+        }
+        double loadPerWeight = members.values().stream()
+                        .mapToDouble(member -> member.load)
+                        .sum()
+                / members.values().stream().mapToDouble(member -> member.weight).sum();
+        members.values().forEach(member -> member.target = member.weight * loadPerWeight);
+        for (int bucket = 0; bucket < assignment.bucketCount(); bucket++) {
+            Member owner = members.get(assignment.ownerOf(bucket));
+            if (owner != null && owner.isOverloaded()) {
+                owner.buckets.add(new Bucket(bucket, traffic.share(bucket)));
+            }
+        }
+    }
+
+    /**
+     * One round of moves. A pure function, which returns {@code assignment} itself if nothing moves.
+     *
+     * @param working the ids of the members that may give and take buckets
+     * @throws IllegalArgumentException if assignment and traffic differ in their number of buckets
+     */
+    public static Assignment rebalance(Assignment assignment, Traffic traffic, Set<String> working) {
+        traffic.requireBuckets(assignment.bucketCount());
+        int budget = Math.max(MIN_BUDGET, assignment.bucketCount() / 100);
+        return assignment.withOverrides(new Balancer(assignment, traffic, working).newOwners(budget));
+    }
+
+    private Map<Integer, String> newOwners(int budget) {
+        List<Member> givers = new ArrayList<>(members.values());
+        givers.removeIf(member -> !member.isOverloaded());
+        Map<Integer, String> owners = new HashMap<>();
+        while (!givers.isEmpty() && owners.size() < budget) {
+            Member giver = Collections.max(givers, Comparator.comparingDouble(Member::level));
+            Move move = bestMove(giver).orElse(null);
+            if (move == null) {
+                givers.remove(giver);
+            } else {
+                giver.buckets.remove(move.bucket);
+                giver.load -= move.bucket.load;
+                move.taker.load += move.bucket.load;
+                owners.put(move.bucket.number, move.taker.id);
+            }
+        }
+        return owners;
+    }
+
+    /** Tries two takers, because a hot bucket may fit a member of high weight better than the idlest one. */
+    private Optional<Move> bestMove(Member giver) {
+        if (giver.level() <= STOP_LEVEL || giver.buckets.isEmpty()) {
+            return Optional.empty();
+        }
+        return Stream.of(idlestWith(0), idlestWith(giver.buckets.last().load))
+                .flatMap(taker -> candidates(giver, taker))
+                .filter(move -> move.peak() < giver.level() - MIN_GAIN)
+                .min(Comparator.comparingDouble(Move::peak));
+    }
+
+    private Member idlestWith(double load) {
+        return Collections.min(members.values(), Comparator.comparingDouble(member -> member.levelWith(load)));
+    }
+
+    /** The two buckets nearest to the load that would make both levels equal. */
+    private static Stream<Move> candidates(Member giver, Member taker) {
+        double load = (giver.load * taker.target - taker.load * giver.target) / (giver.target + taker.target);
+        Bucket ideal = new Bucket(0, load);
+        return Stream.of(giver.buckets.floor(ideal), giver.buckets.ceiling(ideal))
+                .filter(Objects::nonNull)
+                .map(bucket -> new Move(bucket, giver, taker));
+    }
+}
