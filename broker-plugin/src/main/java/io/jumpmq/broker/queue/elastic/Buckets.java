@@ -116,7 +116,7 @@ final class Buckets {
         QueueConsumer consumer = owner == null ? null : owner.active;
         boolean isOpen =
                 owner == pool ? line.unsettled() == 0 : consumer != null && line.isOpenTo(consumer, position, limit);
-        return isOpen ? owner : null;
+        return isOpen && !isGated(position) ? owner : null;
     }
 
     /** The first of the member's and the pool's lines that are in memory; there must be one. */
