@@ -268,6 +268,7 @@ public final class Catalog {
                     all.add(new Change.RingRestored(vhost.name(), exchange.name(), state));
                 }
             }
+            all.addAll(vhost.drains().snapshot(vhost.name()));
         }
         return all;
     }

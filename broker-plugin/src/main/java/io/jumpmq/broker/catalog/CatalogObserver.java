@@ -17,6 +17,9 @@ public interface CatalogObserver {
     /** A queue has other rules than before. */
     void queueSettingsChanged(QueueRecord queue);
 
+    /** A queue has a new epoch, or a {@link Drain} that it waited for has ended. */
+    default void queueDrainsChanged(QueueRecord queue) {}
+
     /** A virtual host is gone: nobody may stay connected to it. */
     void vhostDeleted(String vhost);
 

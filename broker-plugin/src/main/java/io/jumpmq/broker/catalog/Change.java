@@ -175,6 +175,30 @@ public sealed interface Change {
         }
     }
 
+    /** An ordered ring has moved keys away from a queue. */
+    record DrainBegun(String vhost, Drain drain) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.drainBegun(this);
+        }
+    }
+
+    /** A {@link Drain} has finished, has timed out or was released. */
+    record DrainEnded(String vhost, long queueId, long epoch) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.drainEnded(this);
+        }
+    }
+
+    /** A queue has a new {@linkplain QueueRecord#epoch epoch}. It follows the drains of that epoch. */
+    record QueueEpochRaised(String vhost, String name, long id, long epoch) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.queueEpochRaised(this);
+        }
+    }
+
     /** Other nodes are down, cut off or drained than before. */
     record AvailabilityChanged(NodeAvailability availability) implements Shrinking {
         @Override
@@ -527,6 +551,12 @@ public sealed interface Change {
         R replicasChanged(ReplicasChanged change);
 
         R availabilityChanged(AvailabilityChanged change);
+
+        R drainBegun(DrainBegun change);
+
+        R drainEnded(DrainEnded change);
+
+        R queueEpochRaised(QueueEpochRaised change);
 
         R memberWeightsSet(MemberWeightsSet change);
 

@@ -98,10 +98,38 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
+    public Boolean drainBegun(Change.DrainBegun begun) {
+        vhost(begun.vhost(), begun).drains().begin(begun.drain());
+        return false;
+    }
+
+    @Override
+    public Boolean drainEnded(Change.DrainEnded ended) {
+        Drains drains = vhost(ended.vhost(), ended).drains();
+        for (long id : drains.end(ended.queueId(), ended.epoch())) {
+            QueueRecord gaining = drains.queue(id);
+            if (gaining != null) {
+                observer.queueDrainsChanged(gaining);
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public Boolean queueEpochRaised(Change.QueueEpochRaised raised) {
+        VirtualHost vhost = vhost(raised.vhost(), raised);
+        QueueRecord queue = vhost.requireQueue(raised.name());
+        vhost.drains().raise(queue, raised.epoch());
+        observer.queueDrainsChanged(queue);
+        return true;
+    }
+
+    @Override
     public Boolean queueDeleted(Change.QueueDeleted deleted) {
         QueueRecord queue = vhost(deleted.vhost(), deleted).queues.remove(deleted.name());
         if (queue != null) {
             catalog.deleted(queue);
+            vhost(deleted.vhost(), deleted).drains().deleted(queue);
             queue.delete();
             observer.queueDeleted(queue);
         }

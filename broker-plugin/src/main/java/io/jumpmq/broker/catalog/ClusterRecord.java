@@ -53,6 +53,9 @@ public final class ClusterRecord {
     /** A member that knows this version resumes with a queue's leader when that requests it. */
     public static final int RESUMPTION_REQUESTS = 5;
 
+    /** Once all members know this version, ordered rings have {@link Drains}, and publishes carry their routes' versions. */
+    public static final int ORDERED_RINGS = 5;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 

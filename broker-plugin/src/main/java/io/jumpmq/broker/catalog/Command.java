@@ -145,6 +145,30 @@ public sealed interface Command {
         }
     }
 
+    /** Ends a queue's {@linkplain Drain drains} up to an epoch, because they have finished or timed out. */
+    record EndDrains(String vhost, long queueId, long epoch) implements InVirtualHost {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.endDrains(this);
+        }
+    }
+
+    /** Ends all drains of a ring, so that messages may overtake earlier ones of their keys. */
+    record ReleaseRing(String vhost, String exchange) implements InVirtualHost {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.releaseRing(this);
+        }
+    }
+
+    /** Restores a queue's epoch from its log, after the catalog has lost the change that raised it. */
+    record RaiseQueueEpoch(String vhost, String name, long id, long epoch) implements InVirtualHost {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.raiseQueueEpoch(this);
+        }
+    }
+
     /** Binds a queue or an exchange to an exchange. */
     record Bind(
             String vhost,
@@ -534,6 +558,12 @@ public sealed interface Command {
         R declareQueue(DeclareQueue command);
 
         R deleteQueue(DeleteQueue command);
+
+        R endDrains(EndDrains command);
+
+        R releaseRing(ReleaseRing command);
+
+        R raiseQueueEpoch(RaiseQueueEpoch command);
 
         R setMemberWeights(SetMemberWeights command);
 

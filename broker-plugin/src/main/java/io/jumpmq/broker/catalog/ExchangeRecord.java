@@ -28,6 +28,7 @@ public final class ExchangeRecord implements Destination {
     private final ExchangeCounters counters = new ExchangeCounters();
     private volatile EffectivePolicy policy = EffectivePolicy.NONE;
     private volatile @Nullable String alternate;
+    private volatile @Nullable RingOrdering ordering;
     private volatile @Nullable QueueRecord holdingQueue;
 
     /** All bindings from here. For the catalog's loop. */
@@ -50,6 +51,7 @@ public final class ExchangeRecord implements Destination {
 
     void adopt(EffectivePolicy newPolicy) {
         policy = newPolicy;
+        ordering = hasRing() ? RingOrdering.of(declared.arguments(), newPolicy) : null;
         String argument = declared.arguments().text("alternate-exchange");
         alternate = argument == null ? newPolicy.text("alternate-exchange") : argument;
     }
@@ -144,6 +146,11 @@ public final class ExchangeRecord implements Destination {
     /** Whether it routes by a ring. */
     public boolean hasRing() {
         return router instanceof ConsistentHashRouter;
+    }
+
+    /** Null unless it has a ring whose changes keep each key in order. */
+    public @Nullable RingOrdering ordering() {
+        return ordering;
     }
 
     public Router router() {

@@ -35,6 +35,7 @@ public final class QueueRecord implements Destination {
 
     private volatile @Nullable QueuePort port;
     private volatile boolean isDeleted;
+    private volatile long epoch;
 
     QueueRecord(Change.QueueDeclared declared, EffectivePolicy policy) {
         this.declared = declared;
@@ -86,6 +87,15 @@ public final class QueueRecord implements Destination {
     /** The policies that count for this queue. */
     public EffectivePolicy policy() {
         return policy;
+    }
+
+    /** The {@link Drain#epoch} of the last change in which it gained or lost keys of an ordered ring; else 0. */
+    public long epoch() {
+        return epoch;
+    }
+
+    void setEpoch(long newEpoch) {
+        epoch = newEpoch;
     }
 
     void delete() {

@@ -30,6 +30,7 @@ public final class VirtualHost {
     public static final String DEFAULT_EXCHANGE = "";
 
     private final String name;
+    private final Drains drains = new Drains();
     private volatile Change.VhostCreated created;
     private volatile VhostLimits limits = VhostLimits.NONE;
     private volatile boolean isProtected;
@@ -87,6 +88,11 @@ public final class VirtualHost {
     /** The node that traces it. */
     public String tracedBy() {
         return tracedBy;
+    }
+
+    /** The unfinished changes of its ordered rings. */
+    public Drains drains() {
+        return drains;
     }
 
     public VhostLimits limits() {
@@ -246,6 +252,7 @@ public final class VirtualHost {
         private final RouteBuffer<QueueRecord> queues = new RouteBuffer<>();
         private final boolean counts;
         private boolean mayRepeat;
+        private boolean isOrdered;
 
         /** For a message's first routing, which rings count. */
         public Routing() {
@@ -271,6 +278,11 @@ public final class VirtualHost {
             return found;
         }
 
+        /** Whether the last message passed an ordered ring. */
+        public boolean isOrdered() {
+            return isOrdered;
+        }
+
         /** Whether another message with the same key, to the same exchange, goes the same way. */
         public boolean mayRepeat() {
             return mayRepeat;
@@ -291,6 +303,7 @@ public final class VirtualHost {
         routing.found.clear();
         routing.queues.clear();
         routing.mayRepeat = true;
+        routing.isOrdered = false;
         RouteBuffer<Destination> found = routing.found;
         List<byte[]> more = copies(message);
         found.add(exchange);
@@ -306,6 +319,7 @@ public final class VirtualHost {
                     direct(visited, message, key, routing, false);
                 }
                 routing.mayRepeat &= visited.router().mayRepeat() && more.isEmpty();
+                routing.isOrdered |= visited.ordering() != null;
                 String alternate = visited.alternate();
                 if (found.offers() == before && alternate != null) {
                     ExchangeRecord other = exchanges.get(alternate);

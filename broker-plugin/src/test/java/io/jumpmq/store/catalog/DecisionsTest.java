@@ -666,8 +666,17 @@ class DecisionsTest {
             };
         }
 
+        private Command ofDrains() {
+            return switch (random.nextInt(3)) {
+                case 0 -> new Command.EndDrains(vhost(), random.nextInt(20), random.nextInt(20));
+                case 1 -> new Command.ReleaseRing(vhost(), exchange());
+                default -> new Command.RaiseQueueEpoch(vhost(), queue(), random.nextInt(20), random.nextInt(20));
+            };
+        }
+
         Command next() {
-            return switch (random.nextInt(28)) {
+            return switch (random.nextInt(29)) {
+                case 28 -> ofDrains();
                 case 20 -> topicPermission();
                 case 21 -> limitsOrParameter();
                 case 0 -> new Command.CreateVhost(name("/", "v"), name("mine", "yours"), tags());
@@ -690,7 +699,8 @@ class DecisionsTest {
                             random.nextBoolean(),
                             random.nextInt(3) == 0,
                             random.nextBoolean(),
-                            arguments(List.of("alternate-exchange", "hash-header", "hash-property", "hash-algorithm")),
+                            arguments(List.of("alternate-exchange", "hash-header", "hash-property", "hash-algorithm"))
+                                    .with("x-ordered", random.nextBoolean()),
                             connection());
                 }
                 case 10 -> new Command.DeleteExchange(vhost(), exchange(), random.nextBoolean());

@@ -118,6 +118,9 @@ public final class ChangeCodec {
             .add(44, Change.LeaderElected.class)
             .add(45, Change.NodeTagged.class)
             .add(60, Change.VhostProtectionSet.class)
+            .add(70, Change.DrainBegun.class)
+            .add(71, Change.DrainEnded.class)
+            .add(72, Change.QueueEpochRaised.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));
 
     private ChangeCodec() {}

@@ -73,7 +73,10 @@ public final class CommandCodec {
             .add(42, Command.TagNode.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Command.ChangeReplicas(List.of())))
             .add(51, Command.ReportRestart.class)
-            .add(60, Command.SetVhostProtection.class);
+            .add(60, Command.SetVhostProtection.class)
+            .add(70, Command.EndDrains.class)
+            .add(71, Command.ReleaseRing.class)
+            .add(72, Command.RaiseQueueEpoch.class);
 
     private CommandCodec() {}
 

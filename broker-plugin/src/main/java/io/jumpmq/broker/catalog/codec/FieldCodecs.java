@@ -57,6 +57,7 @@ final class FieldCodecs {
         put(byte[].class, BYTES);
         put(String.class, TEXT);
         put(long.class, LONG);
+        put(Long.class, LONG);
         put(int.class, LONG.map(Long::intValue, Integer::longValue));
         put(boolean.class, BOOLEAN);
         put(FieldTable.class, TABLE);

@@ -58,7 +58,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         if (command instanceof Command.OfReplicas) {
             catalog.cluster().requireReplication();
         }
-        List<Change> changes = command.accept(new Decisions(catalog));
+        List<Change> changes = DrainDecisions.complete(catalog, command.accept(new Decisions(catalog)));
         changes.forEach(ChangeCodec::require);
         return changes;
     }
@@ -110,6 +110,21 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         QueueRecord queue = vhost(command).requireQueue(command.name());
         Map<String, Integer> weights = MemberWeight.applied(queue, command.weights());
         return weights.equals(queue.memberWeights()) ? List.of() : List.of(MemberWeight.change(queue, weights));
+    }
+
+    @Override
+    public List<Change> endDrains(Command.EndDrains command) {
+        return DrainDecisions.end(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> releaseRing(Command.ReleaseRing command) {
+        return DrainDecisions.release(vhost(command), command.exchange());
+    }
+
+    @Override
+    public List<Change> raiseQueueEpoch(Command.RaiseQueueEpoch command) {
+        return DrainDecisions.raise(vhost(command), command);
     }
 
     @Override

@@ -181,6 +181,8 @@ public final class CatalogDifference {
             return List.of("place", one.vhost(), one.name());
         } else if (change instanceof Change.MemberWeightsSet one) {
             return List.of("member weights", one.id());
+        } else if (change instanceof Change.DrainBegun one) {
+            return List.of("drain", one);
         } else if (change instanceof Change.UserPut one) {
             return List.of("user", one.name());
         } else if (change instanceof Change.PermissionSet one) {
@@ -217,6 +219,9 @@ public final class CatalogDifference {
             return new Change.QueueDeleted(one.vhost(), one.name());
         } else if (change instanceof Change.MemberWeightsSet one) {
             return new Change.MemberWeightsSet(one.vhost(), one.name(), one.id(), List.of());
+        } else if (change instanceof Change.DrainBegun one) {
+            return new Change.DrainEnded(
+                    one.vhost(), one.drain().queueId(), one.drain().epoch());
         } else if (change instanceof Change.UserPut one) {
             return new Change.UserDeleted(one.name());
         } else if (change instanceof Change.PermissionSet one) {

@@ -1,0 +1,199 @@
+package io.jumpmq.broker.catalog.decision;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.Drains;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingDraft;
+import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.ring.Movement;
+import io.jumpmq.ring.RingChange;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which {@linkplain Drain drains} of a virtual host begin and end as a result of a command's other changes. */
+final class DrainDecisions {
+    /** While a queue has so many drains, its ordered rings accept only removals. */
+    static final int MAX_DRAINS_PER_QUEUE = 1_000;
+
+    private record Losing(long id, String name) {}
+
+    private final VirtualHost vhost;
+    private final Drains drains;
+    private final Map<String, RingDraft> rings = new TreeMap<>();
+    private final Set<Long> deleted = new HashSet<>();
+    private final Set<Change> ended = new HashSet<>();
+    private final List<Drain> begun = new ArrayList<>();
+    private final Map<QueueRecord, Long> epochs = new LinkedHashMap<>();
+
+    private DrainDecisions(VirtualHost vhost) {
+        this.vhost = vhost;
+        this.drains = vhost.drains();
+    }
+
+    /** A command's changes, followed by those that they cause here. */
+    static List<Change> complete(Catalog catalog, List<Change> changes) {
+        if (!catalog.cluster().allKnow(ClusterRecord.ORDERED_RINGS)) {
+            return changes;
+        }
+        Map<String, DrainDecisions> byVhost = new TreeMap<>();
+        Function<String, DrainDecisions> in =
+                vhost -> byVhost.computeIfAbsent(vhost, name -> new DrainDecisions(catalog.requireVhost(name)));
+        for (Change change : changes) {
+            if (change instanceof Change.OfRing ofRing) {
+                in.apply(ofRing.vhost()).draft(ofRing);
+            } else if (change instanceof Change.ExchangeDeleted exchange) {
+                in.apply(exchange.vhost()).rings.remove(exchange.name());
+            } else if (change instanceof Change.QueueDeleted queue) {
+                in.apply(queue.vhost()).delete(queue.name());
+            } else if (change instanceof Change.DrainEnded drain) {
+                in.apply(drain.vhost()).ended.add(drain);
+            } else if (change instanceof Change.VhostDeleted vhost) {
+                byVhost.remove(vhost.name());
+            }
+        }
+        boolean isRemoval = changes.stream().allMatch(Change.Shrinking.class::isInstance);
+        List<Change> all = new ArrayList<>(changes);
+        byVhost.values().forEach(decisions -> decisions.addTo(all, isRemoval));
+        return all;
+    }
+
+    static List<Change> end(VirtualHost vhost, Command.EndDrains command) {
+        return vhost.drains().ofQueue(command.queueId()).stream()
+                .filter(drain -> drain.epoch() <= command.epoch())
+                .map(drain -> end(vhost, drain))
+                .toList();
+    }
+
+    static List<Change> release(VirtualHost vhost, String exchange) {
+        Rings.require(vhost, exchange);
+        return vhost.drains().of(exchange).stream()
+                .map(drain -> end(vhost, drain))
+                .toList();
+    }
+
+    static List<Change> raise(VirtualHost vhost, Command.RaiseQueueEpoch command) {
+        QueueRecord queue = vhost.queue(command.name());
+        boolean isBehind = queue != null && queue.id() == command.id() && queue.epoch() < command.epoch();
+        return isBehind
+                ? List.of(new Change.QueueEpochRaised(vhost.name(), command.name(), command.id(), command.epoch()))
+                : List.of();
+    }
+
+    private static Change end(VirtualHost vhost, Drain drain) {
+        return new Change.DrainEnded(vhost.name(), drain.queueId(), drain.epoch());
+    }
+
+    private void draft(Change.OfRing change) {
+        ExchangeRecord exchange = vhost.exchange(change.exchange());
+        if (exchange != null && exchange.ordering() != null) {
+            rings.computeIfAbsent(exchange.name(), name -> new RingDraft(vhost, name))
+                    .apply(change);
+        }
+    }
+
+    private void delete(String queue) {
+        deleted.add(vhost.requireQueue(queue).id());
+    }
+
+    private void addTo(List<Change> changes, boolean isRemoval) {
+        long epoch = rings.isEmpty() ? 0 : drains.lastEpoch();
+        for (Map.Entry<String, RingDraft> ring : rings.entrySet()) {
+            begin(ring.getKey(), ring.getValue().change(), ++epoch);
+        }
+        if (!isRemoval) {
+            begun.forEach(this::requireWithinLimit);
+        }
+        begun.forEach(drain -> changes.add(new Change.DrainBegun(vhost.name(), drain)));
+        epochs.forEach((queue, raised) ->
+                changes.add(new Change.QueueEpochRaised(vhost.name(), queue.name(), queue.id(), raised)));
+        endThoseOfDeletedQueues(changes);
+    }
+
+    private void begin(String exchange, RingChange<RingMember> change, long epoch) {
+        Map<Losing, Set<Long>> moves = new TreeMap<>(Comparator.comparingLong(Losing::id));
+        for (Movement.Flow<RingMember> flow : change.movement().flows()) {
+            QueueRecord to = queueOf(flow.to());
+            for (Losing from : previousOwners(exchange, flow.from())) {
+                if (to == null || to.id() != from.id()) {
+                    Set<Long> gaining = moves.computeIfAbsent(from, unused -> new TreeSet<>());
+                    if (to != null) {
+                        gaining.add(to.id());
+                        epochs.put(to, epoch);
+                    }
+                }
+            }
+        }
+        moves.forEach((from, gaining) -> {
+            begun.add(new Drain(exchange, change.after().epoch(), epoch, from.id(), from.name(), List.copyOf(gaining)));
+            if (remains(from.id(), from.name())) {
+                epochs.put(vhost.requireQueue(from.name()), epoch);
+            }
+        });
+    }
+
+    /** @param member null for an empty ring, whose keys come from the queues that left it last and still drain */
+    private List<Losing> previousOwners(String exchange, @Nullable RingMember member) {
+        if (member == null) {
+            return drains.of(exchange).stream()
+                    .filter(drain -> drain.gaining().isEmpty())
+                    .map(drain -> new Losing(drain.queueId(), drain.queue()))
+                    .toList();
+        }
+        QueueRecord queue = queueOf(member);
+        return queue == null ? List.of() : List.of(new Losing(queue.id(), queue.name()));
+    }
+
+    private static @Nullable QueueRecord queueOf(@Nullable RingMember member) {
+        return member != null && member.destination() instanceof QueueRecord queue ? queue : null;
+    }
+
+    private boolean remains(long id, String name) {
+        QueueRecord queue = vhost.queue(name);
+        return queue != null && queue.id() == id && !deleted.contains(id);
+    }
+
+    private void requireWithinLimit(Drain drain) {
+        if (drains.ofQueue(drain.queueId()).size() >= MAX_DRAINS_PER_QUEUE) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "cannot change ordered " + vhost.requireExchange(drain.exchange()) + ": queue '" + drain.queue()
+                            + "' has not drained after " + MAX_DRAINS_PER_QUEUE
+                            + " earlier changes; start its consumers, or run 'jumpmq ring release'");
+        }
+    }
+
+    /** A deleted queue has no leader to report, and is drained once it waits for no earlier drain. */
+    private void endThoseOfDeletedQueues(List<Change> changes) {
+        Stream<Drain> earlier = drains.losingQueues().stream()
+                .filter(id -> drains.queue(id) == null || deleted.contains(id))
+                .flatMap(id -> drains.ofQueue(id).stream());
+        Stream<Drain> added = begun.stream().filter(drain -> !remains(drain.queueId(), drain.queue()));
+        for (Drain drain :
+                Stream.concat(earlier, added).sorted(Drains.OLDEST_FIRST).toList()) {
+            boolean isChained = drains.awaitedBy(drain.queueId()).stream()
+                    .anyMatch(awaited -> awaited.epoch() < drain.epoch() && !ended.contains(end(vhost, awaited)));
+            if (!isChained && ended.add(end(vhost, drain))) {
+                changes.add(end(vhost, drain));
+            }
+        }
+    }
+}
