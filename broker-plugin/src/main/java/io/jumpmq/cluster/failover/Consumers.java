@@ -108,7 +108,7 @@ final class Consumers {
         List.copyOf(departures).forEach(this::send);
     }
 
-    /** Without a leader it is complete at once: the next one hears of neither the consumers nor their deliveries. */
+    /** Without a leader a departure completes at once: the next resumption omits its consumers and deliveries. */
     private void send(Departure departure) {
         Attachment leader = owner.attachment();
         if (departure.isInFlight || (leader != null && !leader.hasConsumers())) {
@@ -171,7 +171,7 @@ final class Consumers {
         sendDepartures();
     }
 
-    /** Those that a leader has accepted; the others subscribe anew. */
+    /** The consumers that a leader has accepted; the others subscribe again. */
     List<FailoverConsumer> toResume() {
         return byNumber.values().stream().filter(FailoverConsumer::isAccepted).toList();
     }

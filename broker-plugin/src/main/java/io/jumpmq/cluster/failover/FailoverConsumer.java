@@ -37,10 +37,10 @@ final class FailoverConsumer {
     private long servedEpoch = -1;
     private int prefetch;
 
-    /** What the session has asked for last. */
+    /** The credit mode that the session last requested. */
     private boolean needsCredit;
 
-    /** What the session was told last: whether a delivery uses up credit. */
+    /** The credit mode that the leader last confirmed. */
     private boolean usesCredit;
 
     /** Given by the session, and neither used nor returned. */

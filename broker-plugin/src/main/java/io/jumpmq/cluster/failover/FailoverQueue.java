@@ -41,7 +41,7 @@ public final class FailoverQueue implements QueuePort {
     private final QueueRecord record;
     private final Origins origins;
 
-    /** By loop. Null until that loop has something to keep. */
+    /** By loop index. Created at the loop's first use of the queue. */
     private final AtomicReferenceArray<@Nullable OriginQueue> byLoop;
 
     /** How many loops keep a full window of publishes. */

@@ -211,7 +211,7 @@ final class OriginQueue {
 
     private void resume() {
         if (route.replicas() == null) {
-            settlements.fail(); // The previous home has requeued the deliveries.
+            settlements.fail(); // The previous leader has requeued the deliveries.
             Attachment direct = new Attachment(route, Phase.DIRECT);
             attachment = direct;
             sendWaiting(direct);

@@ -22,7 +22,6 @@ public final class Origins {
     private final TransferLimits limits;
     private final LongAdder resent = new LongAdder();
 
-    /** One origin. */
     final class OriginLoop {
         final Loop loop;
         final Origin origin;
@@ -34,7 +33,7 @@ public final class Origins {
             this.origin = origin;
         }
 
-        /** Counts so many more bytes of unanswered publishes against the memory budget. */
+        /** Charges unanswered publishes to the memory budget; a negative amount releases them. */
         void keep(long bytes) {
             keptBytes += bytes;
             long unreported = keptBytes - reportedBytes;

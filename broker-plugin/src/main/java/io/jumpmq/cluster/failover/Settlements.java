@@ -5,6 +5,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.LeaderPort;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -235,7 +236,7 @@ final class Settlements {
         return sentCount;
     }
 
-    /** The first so many final settlements are safe. */
+    /** A checkpoint has covered the first {@code count} final settlements. */
     void safe(long count) {
         while (unsafe.size() > sentCount - count) {
             report(unsafe.remove(), true);

@@ -3,8 +3,8 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.queue.port.Publication;
 
 /**
- * The byte before a published message. 0: nobody wants an answer; else 1 and the number of bits of {@link Publication#unconfirmed}. For
- * nodes of older versions it is a boolean.
+ * The byte before a published message: 0 if the publisher wants no confirm, else 1 plus the bit length of {@link
+ * Publication#unconfirmed}. Older releases read it as a boolean.
  */
 final class Awaited {
     static final int NOT = 0;

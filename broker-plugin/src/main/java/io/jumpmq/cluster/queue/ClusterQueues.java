@@ -53,28 +53,21 @@ public final class ClusterQueues implements QueuePlacement {
     private final TransferLimits limits;
     private final DropCounters drops = new DropCounters();
 
-    private final Map<NodeId, Home> homes = new ConcurrentHashMap<>();
+    private final Map<NodeId, LeaderNode> peers = new ConcurrentHashMap<>();
 
     private final Visitors visitors = new Visitors();
 
     private volatile @Nullable Parts parts;
     private volatile String cutLink = "";
 
-    /** What needs the parts of the node, which is built after its placement. */
+    /** Created in {@link #attach}, because the broker is built after its placement. */
     private record Parts(QueueContext node, Replicas replicas, Origins origins) {}
 
-    /**
-     * Those that a node sees.
-     *
-     * @param self the node, as it lives now
-     * @param loops those of its broker
-     * @param formats in which messages may come
-     */
+    /** @param formats the message formats that other nodes may send */
     public ClusterQueues(Incarnation self, List<Loop> loops, List<MessageFormat> formats, Links links) {
         this(self, loops, formats, links, TransferLimits.DEFAULT);
     }
 
-    /** The same with other limits. */
     public ClusterQueues(
             Incarnation self, List<Loop> loops, List<MessageFormat> formats, Links links, TransferLimits limits) {
         this.self = self;
@@ -85,9 +78,9 @@ public final class ClusterQueues implements QueuePlacement {
     }
 
     /**
-     * Lets other nodes reach the queues of this one's broker, from now on.
+     * Starts to accept lanes from other nodes.
      *
-     * @param name what people call this node
+     * @param name this node's name, for alarm texts
      */
     public void serve(Broker broker, String name) {
 
@@ -232,9 +225,9 @@ public final class ClusterQueues implements QueuePlacement {
     }
 
     private Supplier<LeaderPort> remote(QueueRecord queue, QueueSite site) {
-        Home home = home(site.node().node());
-        RemoteQueue remote = new RemoteQueue(queue, site.id(), home);
-        home.add(remote);
+        LeaderNode peer = peer(site.node().node());
+        RemoteQueue remote = new RemoteQueue(queue, site.id(), peer);
+        peer.add(remote);
         return () -> remote;
     }
 
@@ -251,33 +244,33 @@ public final class ClusterQueues implements QueuePlacement {
 
     /** Keeps lanes open to the other nodes among these, for this queue. */
     private void connect(QueueRecord queue, FailoverQueue port, List<NodeId> nodes) {
-        homes.forEach((node, home) -> {
+        peers.forEach((node, peer) -> {
             if (!nodes.contains(node)) {
-                home.removeReplica(queue.id());
+                peer.removeReplica(queue.id());
             }
         });
         for (NodeId node : nodes) {
             if (!node.equals(self.node())) {
-                home(node).addReplica(queue.id(), port);
+                peer(node).addReplica(queue.id(), port);
             }
         }
     }
 
     @Override
     public LinkFigures link(NodeId node) {
-        Home home = homes.get(node);
-        return home == null ? LinkFigures.NONE : home.linkFigures();
+        LeaderNode peer = peers.get(node);
+        return peer == null ? LinkFigures.NONE : peer.linkFigures();
     }
 
     /** False while a lane to a node's queues is down. Any thread. */
     public boolean reaches(NodeId node) {
-        Home home = homes.get(node);
-        return home == null || home.isReachable();
+        LeaderNode peer = peers.get(node);
+        return peer == null || peer.isReachable();
     }
 
     /** Whether a node leads queues that this process cannot reach. Any thread. */
     public boolean missesQueuesOf(NodeId node) {
-        return !reaches(node) && !home(node).queues().isEmpty();
+        return !reaches(node) && !peer(node).queues().isEmpty();
     }
 
     public void setCutLink(String description) {
@@ -289,26 +282,26 @@ public final class ClusterQueues implements QueuePlacement {
         return cutLink;
     }
 
-    private Home home(NodeId node) {
-        return homes.computeIfAbsent(
+    private LeaderNode peer(NodeId node) {
+        return peers.computeIfAbsent(
                 node,
-                unused -> new Home(
+                unused -> new LeaderNode(
                         node, self, formats, links, loops, drops, parts().node.backpressure()::forwarding));
     }
 
     @Override
     public void reply(Loop from, NodeId node, Message reply) {
-        HomeLane lane = home(node).connected(from);
+        OriginLane lane = peer(node).connected(from);
         if (lane != null) {
             lane.reply(reply);
         } else {
-            drops.count(DropReason.REPLY_UNDELIVERABLE, home(node), 1);
+            drops.count(DropReason.REPLY_UNDELIVERABLE, peer(node), 1);
         }
     }
 
     @Override
     public void askForReplies(Loop from, NodeId node, String address, Receiver<Boolean> answer) {
-        HomeLane lane = home(node).connected(from);
+        OriginLane lane = peer(node).connected(from);
         if (lane == null) {
             from.send(from, answer, false);
         } else {

@@ -6,7 +6,7 @@ import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
 
-/** How a queue stands, as nodes tell each other. */
+/** The wire format of queue statistics. */
 final class FiguresCodec {
     private FiguresCodec() {}
 

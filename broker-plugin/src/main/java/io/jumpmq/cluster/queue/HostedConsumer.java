@@ -7,7 +7,7 @@ import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
 import org.jspecify.annotations.Nullable;
 
-/** A consumer of a queue that runs here whose client is connected to another node. */
+/** A consumer of a local queue whose client is connected to another node. */
 final class HostedConsumer implements Subscriber {
     private final HostedDeliveries deliveries;
     private final Outbox outbox;
@@ -15,15 +15,13 @@ final class HostedConsumer implements Subscriber {
     private final long number;
     private final boolean noAck;
     private final boolean isMember;
-    private long queuesNumber;
+    private long numberAtLeader;
 
-    /** What the other node was told last. */
+    /** The standby state that was last reported to the origin. */
     private boolean standsBy;
 
-    /** Whether nothing more may be delivered to it. */
     private boolean hasLeft;
 
-    /** @param number what the other node knows it by */
     /** Null unless it came with a resumption. */
     Parting.@Nullable Identity identity;
 
@@ -36,9 +34,8 @@ final class HostedConsumer implements Subscriber {
         this.isMember = terms.member().token() != 0;
     }
 
-    /** Its queue has given it a number. */
     void register(long given) {
-        queuesNumber = given;
+        numberAtLeader = given;
     }
 
     long number() {
@@ -49,9 +46,9 @@ final class HostedConsumer implements Subscriber {
         return queue;
     }
 
-    /** What its queue knows it by. */
-    long queuesNumber() {
-        return queuesNumber;
+    /** Its number at the leader; {@link #number} is its number at the origin. */
+    long numberAtLeader() {
+        return numberAtLeader;
     }
 
     /** Whether it consumes from an elastic queue. */
@@ -61,7 +58,7 @@ final class HostedConsumer implements Subscriber {
 
     /** Tells the other node if it has begun or ceased to stand by. */
     void reportStandby() {
-        if (standsBy == queue.serves(queuesNumber)) {
+        if (standsBy == queue.serves(numberAtLeader)) {
             standsBy = !standsBy;
             outbox.begin(Report.STANDBY, number).writeBoolean(standsBy);
             outbox.end();

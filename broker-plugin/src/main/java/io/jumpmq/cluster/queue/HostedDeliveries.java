@@ -32,7 +32,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** Who consumes from queues that run here on a loop of another node, and what that has got and not settled. */
+/** The consumers and unsettled deliveries that one remote origin has at this node's leaders. */
 final class HostedDeliveries {
     private record Held(LeaderPort queue, Delivery delivery) {}
 
@@ -44,12 +44,12 @@ final class HostedDeliveries {
 
     private final MessageWriter writer = new MessageWriter();
 
-    /** By the numbers that they have on the other node. */
+    /** By their numbers at the origin. */
     private final LongObjectMap<HostedConsumer> consumers = new LongObjectHashMap<>();
 
     private final UnackedDeliveries<Held> held = new UnackedDeliveries<>();
 
-    /** Queues that got something back that was on its way to a consumer when it left. */
+    /** Leaders to which a delivery was returned because its consumer had already left. */
     private final Set<LeaderPort> late = new HashSet<>();
 
     /** The leaders that have not answered a resumption yet. */
@@ -89,7 +89,7 @@ final class HostedDeliveries {
         }
     }
 
-    /** For operators, so a moment late is soon enough. */
+    /** Only operators see the standby state, so polling is enough. */
     private void reportStandbys() {
         isStandbyCheckScheduled = false;
         for (HostedConsumer consumer : consumers.values()) {
@@ -108,7 +108,7 @@ final class HostedDeliveries {
      * @param suspended what the origin left at this leader when its last lane broke
      * @param ifClosed receives what the origin has at the leader, if this lane closes before the answer
      */
-    void resume(ResumptionCodec.Received received, Parting suspended, long question, Receiver<Parting> ifClosed) {
+    void resume(ResumptionCodec.Received received, Parting suspended, long requestId, Receiver<Parting> ifClosed) {
         LeaderPort leader = suspended.leader;
         List<HostedConsumer> hosted = new ArrayList<>();
         List<Resumption.Consumer> resumed = new ArrayList<>();
@@ -136,7 +136,7 @@ final class HostedDeliveries {
             if (isOver) {
                 ifClosed.receive(takeBack().stream().findAny().orElseGet(() -> new Parting(leader)));
             }
-            outbox.answer(question, reply, ResumptionCodec::write);
+            outbox.answer(requestId, reply, ResumptionCodec::write);
         });
     }
 
@@ -145,7 +145,7 @@ final class HostedDeliveries {
         for (int i = 0; i < hosted.size(); i++) {
             HostedConsumer consumer = hosted.get(i);
             consumer.register(answer.consumers().get(i));
-            if (consumer.queuesNumber() != Resumed.REFUSED) {
+            if (consumer.numberAtLeader() != Resumed.REFUSED) {
                 host(consumer);
             }
         }
@@ -167,7 +167,7 @@ final class HostedDeliveries {
         int count = in.readInt();
         boolean drain = in.readBoolean();
         if (consumer != null) {
-            consumer.queue().credit(loop, consumer.queuesNumber(), count, drain);
+            consumer.queue().credit(loop, consumer.numberAtLeader(), count, drain);
         }
     }
 
@@ -175,7 +175,7 @@ final class HostedDeliveries {
         HostedConsumer consumer = consumers.get(in.readLong());
         boolean required = in.readBoolean();
         if (consumer != null) {
-            consumer.queue().requireCredit(loop, consumer.queuesNumber(), required);
+            consumer.queue().requireCredit(loop, consumer.numberAtLeader(), required);
         }
     }
 
@@ -183,7 +183,7 @@ final class HostedDeliveries {
         HostedConsumer consumer = consumers.get(in.readLong());
         int prefetch = in.readInt();
         if (consumer != null) {
-            consumer.queue().setPrefetch(loop, consumer.queuesNumber(), prefetch);
+            consumer.queue().setPrefetch(loop, consumer.numberAtLeader(), prefetch);
         }
     }
 
@@ -191,25 +191,25 @@ final class HostedDeliveries {
         HostedConsumer consumer = consumers.get(in.readLong());
         int bytes = in.readInt();
         if (consumer != null) {
-            consumer.queue().written(loop, consumer.queuesNumber(), bytes);
+            consumer.queue().written(loop, consumer.numberAtLeader(), bytes);
         }
     }
 
     void unsubscribe(ByteBuf in) {
         long number = in.readLong();
-        long question = in.readLong();
+        long requestId = in.readLong();
         HostedConsumer consumer = consumers.get(number);
         if (consumer == null) {
-            outbox.answer(question);
+            outbox.answer(requestId);
             return;
         }
-        consumer.queue().unsubscribe(loop, consumer.queuesNumber(), ended -> {
+        consumer.queue().unsubscribe(loop, consumer.numberAtLeader(), ended -> {
             forget(number);
-            outbox.answer(question);
+            outbox.answer(requestId);
         });
     }
 
-    /** Some leave, and what the other node has not settled comes back, in one step. */
+    /** Closes consumers and requeues their unsettled deliveries, in one step. */
     void close(LeaderPort queue, ConsumerExit exit, ByteBuf in) {
         Parting parting = new Parting(queue);
         Map<LeaderPort, Parting> partings = new LinkedHashMap<>(Map.of(queue, parting));
@@ -225,18 +225,18 @@ final class HostedDeliveries {
                 add(partings, delivery);
             }
         });
-        long question = in.readLong();
+        long requestId = in.readLong();
         partings.remove(queue);
         partings.values().forEach(atFormerLeader -> atFormerLeader.close(loop, exit, closed -> {}));
-        parting.close(loop, exit, closed -> answerClosed(queue, question));
+        parting.close(loop, exit, closed -> answerClosed(queue, requestId));
     }
 
     private static void add(Map<LeaderPort, Parting> partings, HostedConsumer consumer) {
         consumer.leave();
         Parting parting = partings.computeIfAbsent(consumer.queue(), Parting::new);
-        parting.consumers.put(consumer.number(), consumer.queuesNumber());
+        parting.consumers.put(consumer.number(), consumer.numberAtLeader());
         if (consumer.identity != null) {
-            parting.resumed.putIfAbsent(consumer.identity, consumer.queuesNumber());
+            parting.resumed.putIfAbsent(consumer.identity, consumer.numberAtLeader());
         }
     }
 
@@ -244,12 +244,12 @@ final class HostedDeliveries {
         partings.computeIfAbsent(delivery.queue, Parting::new).deliveries.add(delivery.delivery);
     }
 
-    /** What had been on its way is back, too, when the queue answers once more. */
-    private void answerClosed(LeaderPort queue, long question) {
+    /** Answers only after the leader has also requeued the deliveries that were in flight. */
+    private void answerClosed(LeaderPort queue, long requestId) {
         if (late.remove(queue)) {
-            queue.close(loop, List.of(), List.of(), ConsumerExit.LEFT, closed -> answerClosed(queue, question));
+            queue.close(loop, List.of(), List.of(), ConsumerExit.LEFT, closed -> answerClosed(queue, requestId));
         } else {
-            outbox.answer(question);
+            outbox.answer(requestId);
         }
     }
 
@@ -267,18 +267,18 @@ final class HostedDeliveries {
 
     void get(LeaderPort queue, ByteBuf in) {
         boolean noAck = in.readBoolean();
-        long question = in.readLong();
-        queue.get(loop, noAck, reply -> onFetched(queue, noAck, question, reply));
+        long requestId = in.readLong();
+        queue.get(loop, noAck, reply -> onFetched(queue, noAck, requestId, reply));
     }
 
-    private void onFetched(LeaderPort queue, boolean noAck, long question, QueueReply<Fetched> reply) {
+    private void onFetched(LeaderPort queue, boolean noAck, long requestId, QueueReply<Fetched> reply) {
         if (isOver) {
             if (reply instanceof Answered<Fetched> answered && answered.value().delivery() != null) {
                 returnLate(queue, answered.value().delivery(), noAck);
             }
             return;
         }
-        outbox.answer(question, reply, (out, fetched) -> {
+        outbox.answer(requestId, reply, (out, fetched) -> {
             out.writeInt(fetched.left());
             out.writeBoolean(fetched.delivery() != null);
             if (fetched.delivery() != null) {
@@ -287,7 +287,7 @@ final class HostedDeliveries {
         });
     }
 
-    /** Writes a message that is handed out, and keeps it until it is settled. */
+    /** Writes a delivery, and records it until it is settled. */
     void write(ByteBuf out, LeaderPort queue, Delivery delivery, boolean noAck) {
         if (!noAck) {
             held.add(new Held(queue, delivery));

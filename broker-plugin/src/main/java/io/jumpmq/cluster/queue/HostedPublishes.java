@@ -74,7 +74,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
     }
 
     /** Reads a message that has to wait for its queue. What this answers publishes it; until then, it takes room. */
-    Runnable early(long id, Supplier<QueuePort> queue, ByteBuf in) {
+    Runnable defer(long id, Supplier<QueuePort> queue, ByteBuf in) {
         int start = in.readerIndex();
         int awaited = in.readUnsignedByte();
         Message message = reader.read(in);

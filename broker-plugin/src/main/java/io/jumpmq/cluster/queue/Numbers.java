@@ -9,16 +9,16 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 
 /**
- * The numbers that values have on the wire, for good: new ones get the next.
+ * The wire codes of an enum. Codes never change; a new value is appended.
  *
- * @param values in the order of their numbers, from 0
+ * @param values in the order of their codes, from 0
  */
 record Numbers<E extends Enum<E>>(List<E> values) {
-    /** An extension from the home, for operators only: up to which number publishes have arrived, and how many bytes. */
+    /** An extension from the leader, for operators only: up to which number publishes have arrived, and how many bytes. */
     static final int RECEIVED = 0;
 
     /**
-     * An extension that the home sends first on each lane: its {@link #PROTOCOL} version. Version 1 does not send it.
+     * An extension that the leader sends first on each lane: its {@link #PROTOCOL} version. Version 1 does not send it.
      * From version 4 on, the other end answers with its own.
      */
     static final int HELLO = 1;
@@ -26,7 +26,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /** An extension from a router: see {@link RouteCheck}. */
     static final int ROUTED_AT = 2;
 
-    /** An extension from the home: the leader of the queue with this id waits for an {@link Order#RESUME}. */
+    /** An extension from the leader: the leader of the queue with this id waits for an {@link Order#RESUME}. */
     static final int RESUMPTION_REQUEST = 3;
 
     /**

@@ -1,6 +1,6 @@
 package io.jumpmq.cluster.queue;
 
-/** What a home is told by another node, each with the queue that it is about. */
+/** The kinds of record from an origin to a leader's node. Each record names a queue. */
 enum Order {
     PUBLISH,
     /** A message of a moving queue. Only nodes of earlier versions send it. */
@@ -18,7 +18,7 @@ enum Order {
     TOUCH,
     STAT,
     REPLY,
-    /** Whether somebody waits for direct replies at an address. */
+    /** Asks whether a direct reply address has a consumer. */
     IS_AWAITED,
     FIGURES,
     /** As {@link #CLOSE}, for consumers that their node has cut off. Since {@linkplain Numbers#PROTOCOL version} 2. */

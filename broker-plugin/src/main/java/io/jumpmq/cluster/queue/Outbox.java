@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes the records of the protocol between a queue's node and the nodes that use the queue. */
 final class Outbox extends BatchWriter {
-    /** The buffer of the order that is being written; null: none is. */
+    /** The buffer of the unfinished order, or null. */
     private @Nullable ByteBuf order;
 
     private int orderStart;

@@ -7,6 +7,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.LeaderPort;
+import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.cluster.link.BatchReader;
@@ -25,17 +26,17 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The other end of a {@link HomeLane}: does to the queues that run here what a loop of another node orders. */
+/** The leader's end of an {@link OriginLane}: applies a remote origin's orders to this node's queues. */
 final class QueueHost implements LaneHandler {
-    /** An order for a queue that this node's catalog does not know yet waits for it, but no longer than this. All others go on. */
-    private static final int UNHEARD_OF_MILLIS = 2_000;
+    /** How long an order waits for this node's catalog to know its queue. Orders for other queues do not wait. */
+    private static final int CATALOG_LAG_MILLIS = 2_000;
 
-    private static final int ASK_AGAIN_MILLIS = 2;
+    private static final int CATALOG_POLL_MILLIS = 2;
 
     /** A router that has claims counts as connected for this long after its lane. By then it has closed its clients. */
     private static final int LINGER_MILLIS = 5_000;
 
-    private record Early(long queue, Runnable order, long sinceMillis) {}
+    private record Deferred(long queue, Runnable order, long sinceMillis) {}
 
     private final Broker broker;
     private final Loop loop;
@@ -63,22 +64,18 @@ final class QueueHost implements LaneHandler {
     private boolean hasSuspended;
     private volatile boolean speaksVersion4;
 
-    /** The queues that were named, as of a version of the catalog. */
+    /** A cache of leaders by store id, valid for one version of the catalog. */
     private final LongObjectMap<LeaderPort> queues = new LongObjectHashMap<>();
 
     private long version;
     private @Nullable Lane lane;
-    private final Deque<Early> early = new ArrayDeque<>();
-    private boolean looksAgain;
+    private final Deque<Deferred> deferred = new ArrayDeque<>();
+    private boolean isPollScheduled;
 
-    /** Queues up to this one are known, or not waited for any more. */
+    /** Orders for queues up to this id are not deferred. */
     private long known;
 
-    /**
-     * The end of a lane that has opened.
-     *
-     * @param node what people call this node
-     */
+    /** @param node this node's name, for alarm texts */
     QueueHost(
             Broker broker,
             String node,
@@ -160,7 +157,7 @@ final class QueueHost implements LaneHandler {
     private void release() {
         hasEnded = true;
         outbox.close();
-        early.clear();
+        deferred.clear();
         figures.close();
         deliveries
                 .takeBack()
@@ -199,75 +196,75 @@ final class QueueHost implements LaneHandler {
     @Override
     public void received(ByteBuf message) {
         ByteBuf in = batches.receive(message);
-        learn();
+        followCatalog();
         while (in.isReadable() && !hasEnded) {
             int end = in.readInt() + in.readerIndex();
             Order order = Numbers.ORDERS.read(in);
             long queue = in.readLong();
             if (queue <= known || order == Order.NUMBERED_PUBLISH || order == Order.TAKE) { // These follow an answer.
-                obey(order, queue, in);
+                apply(order, queue, in);
             } else {
-                early.add(new Early(queue, early(order, queue, in, end), loop.nowMillis()));
-                lookAgain();
+                deferred.add(new Deferred(queue, defer(order, queue, in, end), loop.nowMillis()));
+                schedulePoll();
             }
         }
     }
 
-    /** An order that ends there, to be carried out later. Messages are read at once: each may refer to the one before it. */
-    private Runnable early(Order order, long queue, ByteBuf in, int end) {
+    /** Defers an order. A message is decoded at once, because its encoding refers to the previous one. */
+    private Runnable defer(Order order, long queue, ByteBuf in, int end) {
         if (order == Order.PUBLISH) {
-            return publishes.early(queue, () -> queue(queue), in);
+            return publishes.defer(queue, () -> queue(queue), in);
         }
         ByteBuf rest = Unpooled.copiedBuffer(in.readSlice(end - in.readerIndex()));
-        return () -> obey(order, queue, rest);
+        return () -> apply(order, queue, rest);
     }
 
-    private void lookAgain() {
-        if (!looksAgain) {
-            looksAgain = true;
-            loop.schedule(this::onLookAgain, ASK_AGAIN_MILLIS);
+    private void schedulePoll() {
+        if (!isPollScheduled) {
+            isPollScheduled = true;
+            loop.schedule(this::poll, CATALOG_POLL_MILLIS);
         }
     }
 
-    /** As for what is {@linkplain #received received}: what cannot be understood ends the lane, and nothing else. */
-    private void onLookAgain() {
-        looksAgain = false;
+    /** As in {@link #received}, a malformed order closes only the lane. */
+    private void poll() {
+        isPollScheduled = false;
         try {
-            learn();
+            followCatalog();
         } catch (RuntimeException e) {
-            early.clear();
+            deferred.clear();
             if (lane != null) {
                 lane.close("cannot process a message from the peer: " + e);
             }
         }
     }
 
-    /** Finds out which queues there are by now, and carries out what has waited for them. */
-    private void learn() {
+    /** Runs the deferred orders whose queues the catalog now knows, or whose wait has timed out. */
+    private void followCatalog() {
         long now = broker.catalog().routingVersion();
         if (now != version) {
             version = now;
             queues.clear();
         }
         known = Math.max(known, broker.queues().newestQueue());
-        Early first = early.peek();
-        if (first != null && loop.nowMillis() - first.sinceMillis >= UNHEARD_OF_MILLIS) {
+        Deferred first = deferred.peek();
+        if (first != null && loop.nowMillis() - first.sinceMillis >= CATALOG_LAG_MILLIS) {
             known = Math.max(known, first.queue);
         }
-        for (int left = early.size(); left > 0 && !hasEnded; left--) {
-            Early next = early.remove();
+        for (int left = deferred.size(); left > 0 && !hasEnded; left--) {
+            Deferred next = deferred.remove();
             if (next.queue <= known) {
                 next.order.run();
             } else {
-                early.add(next);
+                deferred.add(next);
             }
         }
-        if (!early.isEmpty()) {
-            lookAgain();
+        if (!deferred.isEmpty()) {
+            schedulePoll();
         }
     }
 
-    private void obey(Order order, long id, ByteBuf in) {
+    private void apply(Order order, long id, ByteBuf in) {
         switch (order) {
             case PUBLISH -> publishes.publish(id, queue(id), in);
             case TAKE -> publishes.take(queue(id), in);
@@ -284,24 +281,24 @@ final class QueueHost implements LaneHandler {
             case INTERRUPT -> deliveries.close(queue(id), ConsumerExit.INTERRUPTED, in);
             case DELETE -> {
                 DeleteRequest request = DeletionCodec.readRequest(in);
-                long question = in.readLong();
-                queue(id).delete(loop, request, reply -> outbox.answer(question, reply, DeletionCodec::write));
+                long requestId = in.readLong();
+                queue(id).delete(loop, request, reply -> outbox.answer(requestId, reply, DeletionCodec::write));
             }
             case GET -> deliveries.get(queue(id), in);
             case PURGE -> {
-                long question = in.readLong();
-                queue(id).purge(loop, reply -> outbox.answer(question, reply, (out, purged) -> out.writeInt(purged)));
+                long requestId = in.readLong();
+                queue(id).purge(loop, reply -> outbox.answer(requestId, reply, (out, purged) -> out.writeInt(purged)));
             }
             case STAT -> {
-                long question = in.readLong();
-                queue(id).stat(loop, reply -> outbox.answer(question, reply, FiguresCodec::write));
+                long requestId = in.readLong();
+                queue(id).stat(loop, reply -> outbox.answer(requestId, reply, FiguresCodec::write));
             }
             case AWAIT_CAPACITY -> {
-                long question = in.readLong();
+                long requestId = in.readLong();
                 queue(id)
                         .awaitCapacity(
                                 loop,
-                                () -> outbox.answer(question, new QueueReply.Answered<>(true), ByteBuf::writeBoolean));
+                                () -> outbox.answer(requestId, new QueueReply.Answered<>(true), ByteBuf::writeBoolean));
             }
             case REPLY -> publishes.reply(in);
             case IS_AWAITED -> publishes.isAwaited(in);
@@ -313,8 +310,8 @@ final class QueueHost implements LaneHandler {
             case DETACH -> detach(id);
             case NUMBERED_PUBLISH -> publishes.publishNumbered(id, attached(id), origin, in);
             case CHECKPOINT -> {
-                long question = in.readLong();
-                attached(id).checkpoint(loop, reply -> outbox.answer(question, reply, ByteBuf::writeLong));
+                long requestId = in.readLong();
+                attached(id).checkpoint(loop, reply -> outbox.answer(requestId, reply, ByteBuf::writeLong));
             }
         }
     }
@@ -322,7 +319,7 @@ final class QueueHost implements LaneHandler {
     private void resume(long id, ByteBuf in) {
         ResumptionCodec.Received received =
                 ResumptionCodec.read(in, Objects.requireNonNull(lane).peer().node());
-        long question = in.readLong();
+        long requestId = in.readLong();
         origin = received.origin().id();
         if (!origins.enter(origin, received.lane(), this)) {
             end("the peer has opened a new lane");
@@ -340,7 +337,7 @@ final class QueueHost implements LaneHandler {
                 deliveries.resume(
                         received,
                         origins.takeSuspended(origin, leader),
-                        question,
+                        requestId,
                         parting -> suspendOr(parting, () -> parting.release(loop)));
             }
         });

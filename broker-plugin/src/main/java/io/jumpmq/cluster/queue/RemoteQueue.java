@@ -29,28 +29,28 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A queue of another node. Each loop reaches it by its own lane to that node, so that nothing goes through another loop here. */
+/** The proxy of a leader on another node. Each loop uses its own lane to that node. */
 final class RemoteQueue implements LeaderPort {
     private static final long ASK_AGAIN_MILLIS = 100;
 
     private final QueueRecord record;
     private final long id;
-    private final Home home;
+    private final LeaderNode peer;
     private final UnreachableQueue unreachable;
 
-    /** By how many lanes its home has said that it is throttled. */
+    /** How many lanes report the queue as throttled. */
     private final AtomicInteger throttled = new AtomicInteger();
 
     private volatile boolean isClosed;
     private volatile QueueFigures figures = UnreachableQueue.NO_FIGURES;
 
-    /** @param id what its home knows it by */
-    RemoteQueue(QueueRecord record, long id, Home home) {
+    /** @param id the store id of the leader's replica */
+    RemoteQueue(QueueRecord record, long id, LeaderNode peer) {
         this.record = record;
         this.id = id;
-        this.home = home;
+        this.peer = peer;
         this.unreachable =
-                new UnreachableQueue(record.name(), () -> home.countDropped(DropReason.UNREACHABLE, record, 1));
+                new UnreachableQueue(record.name(), () -> peer.countDropped(DropReason.UNREACHABLE, record, 1));
     }
 
     long id() {
@@ -68,7 +68,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void publish(Loop from, Message message) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.publish(from, message);
         } else {
@@ -78,7 +78,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void publish(Loop from, Publication publication) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.publish(from, publication);
         } else {
@@ -88,7 +88,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void publish(Loop from, NumberedPublish publish) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.publish(from, publish);
         } else {
@@ -98,7 +98,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void resume(Loop from, Resumption resumption, Receiver<QueueReply<Resumed>> answer) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             from.send(from, answer, new QueueReply.Unreachable<>());
         } else {
@@ -108,7 +108,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void checkpoint(Loop from, Receiver<QueueReply<Long>> answer) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.checkpoint(from, answer);
         } else {
@@ -124,7 +124,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void detach(Loop from) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane != null) {
             lane.tell(Order.DETACH, id);
         }
@@ -138,7 +138,7 @@ final class RemoteQueue implements LeaderPort {
     /** A node before protocol version 3 sends no notice, and has to be asked. */
     @Override
     public void awaitCapacity(Loop from, Runnable then) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.awaitCapacity(from, then);
         } else if (lane.speaksVersion3()) {
@@ -161,30 +161,29 @@ final class RemoteQueue implements LeaderPort {
         return throttled.get() > 0;
     }
 
-    /** So many lanes more say that it is throttled, or fewer. */
     void throttle(int change) {
         throttled.addAndGet(change);
     }
 
     @Override
     public @Nullable HomeCongestion congestion() {
-        return isClosed ? null : home.congestion();
+        return isClosed ? null : peer.congestion();
     }
 
     @Override
     public long subscribe(Loop from, Subscription terms, Subscriber subscriber) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             return unreachable.subscribe(from, terms, subscriber);
         }
-        long number = home.newConsumer(terms.tag());
+        long number = peer.newConsumer(terms.tag());
         lane.subscribe(id, number, terms, subscriber);
         return number;
     }
 
     @Override
     public void credit(Loop from, long consumer, int count, boolean drain) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane != null) {
             lane.credit(id, consumer, count, drain);
         }
@@ -192,7 +191,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void requireCredit(Loop from, long consumer, boolean required) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane != null) {
             lane.requireCredit(id, consumer, required);
         }
@@ -200,7 +199,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void setPrefetch(Loop from, long consumer, int prefetch) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane != null) {
             lane.setPrefetch(id, consumer, prefetch);
         }
@@ -208,7 +207,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void written(Loop from, long consumer, int bytes) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane != null) {
             lane.written(id, consumer, bytes);
         }
@@ -216,7 +215,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void unsubscribe(Loop from, long consumer, Receiver<Long> ended) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.unsubscribe(from, consumer, ended);
         } else {
@@ -226,7 +225,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void annotate(Loop from, Delivery delivery, MessageHeader header) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane != null) {
             lane.annotate(delivery, header);
         }
@@ -234,7 +233,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void settle(Loop from, Settlement how, Delivery delivery) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane != null) {
             lane.settle(how, delivery);
         }
@@ -242,7 +241,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void settle(Loop from, Settlement how, List<Delivery> deliveries) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane != null) {
             lane.settle(how, deliveries);
         }
@@ -251,7 +250,7 @@ final class RemoteQueue implements LeaderPort {
     @Override
     public void close(
             Loop from, List<Long> consumers, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.close(from, consumers, unsettled, exit, closed);
         } else {
@@ -263,12 +262,12 @@ final class RemoteQueue implements LeaderPort {
     @Override
     public boolean serves(long consumer) {
         String active = figures.activeTag();
-        return active == null ? !home.standsBy(consumer) : active.equals(home.tag(consumer));
+        return active == null ? !peer.standsBy(consumer) : active.equals(peer.tag(consumer));
     }
 
     @Override
     public void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.get(from, noAck, answer);
         } else {
@@ -281,7 +280,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.purge(from, answer);
         } else {
@@ -291,7 +290,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void touch(Loop from) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane != null) {
             lane.tell(Order.TOUCH, id);
         }
@@ -299,7 +298,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void stat(Loop from, Receiver<QueueReply<QueueStat>> answer) {
-        HomeLane lane = home.lane(from);
+        OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.stat(from, answer);
         } else {
@@ -308,13 +307,13 @@ final class RemoteQueue implements LeaderPort {
     }
 
     /**
-     * A home of protocol version 1 cannot delete a queue by itself: the conditions are checked here, and the caller's command deletes
-     * it. The home's version is known once it has answered anything.
+     * A leader of protocol version 1 cannot delete a queue by itself: the conditions are checked here, and the caller's command deletes
+     * it. The leader's version is known once it has answered anything.
      */
     @Override
     public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
         stat(from, reply -> {
-            HomeLane lane = home.lane(from);
+            OriginLane lane = peer.lane(from);
             if (lane == null || !(reply instanceof QueueReply.Answered<QueueStat> stat)) {
                 unreachable.delete(from, request, answer);
             } else if (lane.speaksVersion2()) {
@@ -326,7 +325,7 @@ final class RemoteQueue implements LeaderPort {
         });
     }
 
-    /** As the home told last. */
+    /** As last reported by the leader. */
     @Override
     public QueueFigures figures() {
         return figures;
@@ -334,14 +333,14 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public QueueLag lag() {
-        return home.lag(this);
+        return peer.lag(this);
     }
 
     void adopt(QueueFigures newest) {
         figures = newest;
     }
 
-    /** Its home has the same catalog. */
+    /** The leader reads the change from its own catalog. */
     @Override
     public void settingsChanged(Loop from) {}
 
@@ -353,10 +352,10 @@ final class RemoteQueue implements LeaderPort {
     /** The queue has another leader, or is deleted. */
     void close() {
         isClosed = true;
-        home.remove(this);
+        peer.remove(this);
     }
 
-    /** Whether this node has heard that the queue is not there any more: it has another home, or {@linkplain #isDeleted none}. */
+    /** Whether this node has heard that the queue is not there any more: it has another leader, or {@linkplain #isDeleted none}. */
     boolean isClosed() {
         return isClosed;
     }

@@ -1,14 +1,12 @@
 package io.jumpmq.cluster.queue;
 
-/**
- * What a home tells another node, each with the number of what it is about: a consumer, a question, a publish.
- */
+/** The kinds of record from a leader's node to an origin. Each names a queue, consumer, request or publish. */
 enum Report {
-    /** So many bytes are taken over, and publishes up to a number are safe: the queues have them, on the disk if they have to be. */
+    /** The bytes that have left the publish window, and a cumulative confirm. */
     HAVE,
-    /** One beyond those is safe, or one is refused. */
+    /** The outcome of a publish that the cumulative confirm does not cover. */
     OUTCOME,
-    /** Why publishers have to wait until told otherwise; empty: they need not. */
+    /** The text of the node's resource alarm; empty when it ends. */
     CONGESTION,
     /** Whether publishers to a queue should pause for its consumers. */
     THROTTLE,
@@ -18,7 +16,7 @@ enum Report {
     CREDIT_RETURNED,
     CREDIT_REQUIRED,
     CANCELLED,
-    /** A question is answered. */
+    /** The response to a request. */
     ANSWER,
     FIGURES,
     /** Whether a consumer of an elastic queue stands by. Since version 3. */

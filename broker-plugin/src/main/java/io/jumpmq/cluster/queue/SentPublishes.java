@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** What a loop has published to queues of another node, and how much of it that has taken over. The other end is {@link HostedPublishes}. */
 final class SentPublishes {
-    /** So much may be on its way that the home has not taken over; then publishers wait. In bytes as encoded. */
+    /** So much may be on its way that the leader has not taken over; then publishers wait. In bytes as encoded. */
     private static final int WINDOW_BYTES = 4 << 20;
 
     /** So long after a message was sent this node may hear that its queue was deleted. */
@@ -30,7 +30,7 @@ final class SentPublishes {
     /** When the bytes from an offset on were sent. */
     private record Mark(long offset, long millis) {}
 
-    private final Home home;
+    private final LeaderNode peer;
     private final Loop loop;
     private final MessageWriter writer = new MessageWriter();
 
@@ -48,8 +48,8 @@ final class SentPublishes {
     private long takenBytes;
     private boolean isFull;
 
-    SentPublishes(Home home, Loop loop) {
-        this.home = home;
+    SentPublishes(LeaderNode peer, Loop loop) {
+        this.peer = peer;
         this.loop = loop;
         this.accepted = (number, sent) -> sent.publication.answer(loop, PublishOutcome.ACCEPTED);
     }
@@ -95,7 +95,7 @@ final class SentPublishes {
         sentBytes += bytes;
         if (!isFull && sentBytes - takenBytes > WINDOW_BYTES) {
             isFull = true;
-            home.full(1);
+            peer.full(1);
         }
     }
 
@@ -126,18 +126,18 @@ final class SentPublishes {
     }
 
     /**
-     * The home has so much.
+     * The leader has so much.
      *
      * @param safe all up to this number are safe
      * @param taken how many bytes it has taken over
      */
     void have(long safe, long taken) {
-        received(safe, taken); // A home of an older version tells no more.
+        received(safe, taken); // A leader of an older version tells no more.
         open.takeUpTo(safe, accepted);
         takenBytes = taken;
         if (isFull && sentBytes - takenBytes <= WINDOW_BYTES / 2) {
             isFull = false;
-            home.full(-1);
+            peer.full(-1);
         }
     }
 
@@ -151,7 +151,7 @@ final class SentPublishes {
         }
     }
 
-    /** The home no longer has the queue. This node's catalog may learn a little later whether it was deleted or has moved. */
+    /** The leader no longer has the queue. This node's catalog may learn a little later whether it was deleted or has moved. */
     private void onQueueGone(Sent sent) {
         if (sent.queue.isDeleted()) {
             sent.publication.answer(loop, PublishOutcome.DELETED);
@@ -166,7 +166,7 @@ final class SentPublishes {
     void giveUp(PublishOutcome outcome) {
         if (isFull) {
             isFull = false;
-            home.full(-1);
+            peer.full(-1);
         }
         long[] unanswered = {open.nextTag() - 1 - receivedNumber};
         open.takeUpTo(open.nextTag() - 1, (number, sent) -> {
@@ -174,8 +174,8 @@ final class SentPublishes {
             sent.publication.answer(loop, outcome);
         });
         receivedNumber = open.nextTag() - 1;
-        home.countDropped(
-                outcome == PublishOutcome.UNKNOWN ? DropReason.LINK_LOST : DropReason.UNREACHABLE, home, unanswered[0]);
+        peer.countDropped(
+                outcome == PublishOutcome.UNKNOWN ? DropReason.LINK_LOST : DropReason.UNREACHABLE, peer, unanswered[0]);
     }
 
     /** What publishers wait to hear of, by queue. */

@@ -4,9 +4,9 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
 
-/** Numbers of deliveries, those that follow each other as one run: so they go over the wire. */
+/** A run-length encoded list of delivery tags. */
 final class TagRuns {
-    /** Of each run the first and how many. */
+    /** Pairs of a run's first tag and its length. */
     private long[] runs = new long[2];
 
     private int size;
@@ -27,7 +27,7 @@ final class TagRuns {
         runs[size++] = 1;
     }
 
-    /** Writes them, and is empty again. */
+    /** Writes the list and clears it. */
     void write(ByteBuf out) {
         out.writeInt(size / 2);
         for (int i = 0; i < size; i++) {

@@ -25,7 +25,7 @@ import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import java.util.List;
 
-/** A queue that nobody can reach from here: whoever asks is told so at once. */
+/** Stands in for a leader that is absent or unreachable, and fails every request at once. */
 final class UnreachableQueue implements LeaderPort {
     static final QueueFigures NO_FIGURES =
             new QueueFigures(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, false, 0, null, new QueueCounters());

@@ -23,11 +23,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Another node, as two loops see it by their own lanes. */
-class HomeTest {
+class LeaderNodeTest {
     private final SimulatedNode node = new SimulatedNode(
             Simulation.inOrder(0), new NodeStorage.Volatile(), new SimulatedNode.Shape(2, 1 << 20, 1 << 20));
     private final List<LaneHandler> lanes = new ArrayList<>();
-    private final Home home = new Home(
+    private final LeaderNode peer = new LeaderNode(
             NodeId.of(9, 9),
             TestIds.NODE,
             List.of(),
@@ -37,13 +37,13 @@ class HomeTest {
             node.broker().backpressure()::forwarding);
     private final RemoteQueue queue;
 
-    HomeTest() throws IOException {
+    LeaderNodeTest() throws IOException {
         node.broker()
                 .commands()
                 .prepare(List.of(new Command.DeclareQueue(
                         SimulatedNode.VHOST, "q", false, false, false, FieldTable.EMPTY, TestIds.OPERATOR)));
-        queue = new RemoteQueue(node.vhost().requireQueue("q"), 1, home);
-        home.add(queue);
+        queue = new RemoteQueue(node.vhost().requireQueue("q"), 1, peer);
+        peer.add(queue);
     }
 
     private final class RecordingLinks implements Links {
@@ -74,7 +74,7 @@ class HomeTest {
     @Test
     void aLoopHasALaneBeforeItIsToldOfTheFirstQueue() {
         assertThat(lanes).isEmpty();
-        assertThat(home.lane(node.loops().get(1))).isNotNull();
+        assertThat(peer.lane(node.loops().get(1))).isNotNull();
         node.settle();
         assertThat(lanes).hasSize(2);
     }
@@ -84,11 +84,11 @@ class HomeTest {
         node.settle();
         Loop loop = node.loops().get(0);
         List.copyOf(lanes).forEach(lane -> lane.closed("connection refused"));
-        assertThat(home.lane(loop)).isNull();
+        assertThat(peer.lane(loop)).isNull();
         lanes.subList(2, 4).forEach(LaneHandler::expected);
-        assertThat(home.lane(loop)).isNotNull();
+        assertThat(peer.lane(loop)).isNotNull();
         node.advance(Links.SILENCE_MILLIS);
-        assertThat(home.lane(loop)).isNull();
+        assertThat(peer.lane(loop)).isNull();
     }
 
     @Test

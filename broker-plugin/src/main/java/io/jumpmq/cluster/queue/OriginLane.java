@@ -19,6 +19,7 @@ import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.stats.QueueLag;
+import io.jumpmq.cluster.failover.FailoverQueue;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
@@ -40,12 +41,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One lane to a node that leads queues: its unanswered publishes, pending requests and consumers. When the lane closes, all of them
- * fail with an unknown outcome. The lane sends nothing a second time; a {@link FailoverQueue} may, over the next one.
- *
- * <p>Publishes are numbered in the order sent, deliveries in the order received: both ends count, so that no number goes over the wire but in answers.
+ * The origin's end of a lane to a node that leads queues; {@link QueueHost} is the other end. When the lane closes, its
+ * pending requests and its consumers fail. A lane never resends; a {@link FailoverQueue} may, over the next one.
  */
-final class HomeLane implements LaneHandler {
+final class OriginLane implements LaneHandler {
     private static final class Consumer {
         final Subscriber subscriber;
         final boolean noAck;
@@ -58,12 +57,12 @@ final class HomeLane implements LaneHandler {
         }
     }
 
-    private final HomeLink link;
+    private final LeaderLink link;
 
     /** Rises with each lane of the link. */
     private final long number;
 
-    private final Home home;
+    private final LeaderNode peer;
     private final Loop loop;
     private final Outbox outbox;
     private final BatchReader batches;
@@ -75,20 +74,20 @@ final class HomeLane implements LaneHandler {
     private Set<RemoteQueue> watched = Set.of();
     private boolean isOpen;
     private boolean isGivenUp;
-    private int homeVersion = 1;
+    private int peerVersion = 1;
 
-    /** How many deliveries have come that are to be settled. */
+    /** How many deliveries that need a settlement have arrived. */
     private long deliveries;
 
-    HomeLane(HomeLink link, long number) {
+    OriginLane(LeaderLink link, long number) {
         this.number = number;
         this.link = link;
-        this.home = link.home();
+        this.peer = link.peer();
         this.loop = link.loop();
         this.outbox = new Outbox(loop, this::endTurn);
-        this.batches = new BatchReader(home.self());
-        this.reader = new MessageReader(home.formats());
-        this.publishes = new SentPublishes(home, loop);
+        this.batches = new BatchReader(peer.self());
+        this.reader = new MessageReader(peer.formats());
+        this.publishes = new SentPublishes(peer, loop);
     }
 
     boolean isOpen() {
@@ -101,17 +100,17 @@ final class HomeLane implements LaneHandler {
 
     /** See {@link Numbers#PROTOCOL}. */
     boolean speaksVersion2() {
-        return homeVersion >= 2;
+        return peerVersion >= 2;
     }
 
     boolean speaksVersion3() {
-        return homeVersion >= 3;
+        return peerVersion >= 3;
     }
 
-    // What is asked of queues there.
+    // Orders.
 
     private ByteBuf begin(Order order, long queue) {
-        writeAcknowledged(); // In the order said.
+        writeAcknowledged(); // Keeps the order of the calls.
         return outbox.begin(order, queue);
     }
 
@@ -143,7 +142,7 @@ final class HomeLane implements LaneHandler {
     void resume(long queue, Resumption resumption, boolean outlivesLane, Receiver<QueueReply<Resumed>> answer) {
         List<Long> numbers = new ArrayList<>();
         for (Resumption.Consumer resumed : resumption.consumers()) {
-            long consumer = home.newConsumer(resumed.terms().tag());
+            long consumer = peer.newConsumer(resumed.terms().tag());
             numbers.add(consumer);
             consumers.put(
                     consumer, new Consumer(resumed.subscriber(), resumed.terms().noAck(), true));
@@ -165,7 +164,7 @@ final class HomeLane implements LaneHandler {
                 in -> ResumptionCodec.readResumed(in, numbers, claims, this::nextAttempt));
     }
 
-    /** Keeps the statistics of these queues coming, and of no others. A home before version 3 is asked each time. */
+    /** Subscribes to the statistics of exactly these queues. A node before version 3 is polled. */
     void watch(Collection<RemoteQueue> queues) {
         if (!speaksVersion3()) {
             queues.forEach(queue -> tell(Order.FIGURES, queue.id()));
@@ -177,29 +176,28 @@ final class HomeLane implements LaneHandler {
         watched.stream().filter(queue -> !before.contains(queue)).forEach(queue -> tell(Order.WATCH, queue.id()));
     }
 
-    /** A direct reply; nobody hears what becomes of it. */
+    /** Sends a direct reply, which is not confirmed. */
     void reply(Message message) {
         if (publishes.isOverrun()) {
-            home.countDropped(DropReason.REPLY_UNDELIVERABLE, home, 1);
+            peer.countDropped(DropReason.REPLY_UNDELIVERABLE, peer, 1);
             return;
         }
         publishes.write(begin(Order.REPLY, 0), message);
         outbox.end();
     }
 
-    /** Asks whether somebody waits for direct replies at an address. */
+    /** Asks whether a direct reply address has a consumer. */
     void askForReplies(String address, Receiver<QueueReply<Boolean>> answer) {
         ByteBuf out = begin(Order.IS_AWAITED, 0);
         Wire.writeString(out, address);
         endRequest(out, answer, ByteBuf::readBoolean);
     }
 
-    /** Asks about a queue as a whole. */
+    /** Sends a request that has no arguments. */
     <R> void ask(Order order, long queue, Receiver<QueueReply<R>> answer, Function<ByteBuf, R> decoder) {
         endRequest(begin(order, queue), answer, decoder);
     }
 
-    /** @param answer reads and receives what was fetched */
     <R> void get(long queue, boolean noAck, Receiver<QueueReply<R>> answer, Function<ByteBuf, R> decoder) {
         ByteBuf out = begin(Order.GET, queue);
         out.writeBoolean(noAck);
@@ -240,9 +238,9 @@ final class HomeLane implements LaneHandler {
         outbox.end();
     }
 
-    /** A home before version 4 keeps the limit that the consumer subscribed with. */
+    /** A leader before version 4 keeps the limit that the consumer subscribed with. */
     void setPrefetch(long queue, long consumer, int prefetch) {
-        if (homeVersion >= 4) {
+        if (peerVersion >= 4) {
             ByteBuf out = begin(Order.SET_PREFETCH, queue);
             out.writeLong(consumer);
             out.writeInt(prefetch);
@@ -332,7 +330,7 @@ final class HomeLane implements LaneHandler {
 
     private void forget(long consumer) {
         consumers.remove(consumer);
-        home.forget(consumer);
+        peer.forget(consumer);
     }
 
     private TagRuns runsOf(List<Delivery> settled) {
@@ -343,12 +341,11 @@ final class HomeLane implements LaneHandler {
 
     // Deliveries are known here by the attempts that their link counts on from lane to lane.
 
-    /** The number of a delivery on this lane; 0 or less: it came by an earlier one, whose home has taken it back. */
+    /** The number of a delivery on this lane; 0 or less: it came by an earlier one, whose leader has taken it back. */
     private long tagOf(Delivery delivery) {
         return deliveries - Integer.toUnsignedLong(link.lastAttempt() - delivery.attempt());
     }
 
-    /** Reads a message that was handed out. */
     Delivery delivery(ByteBuf in, boolean noAck) {
         return DeliveryCodec.read(in, noAck ? 0 : nextAttempt(), reader);
     }
@@ -358,7 +355,7 @@ final class HomeLane implements LaneHandler {
         return link.nextAttempt();
     }
 
-    // What the home says.
+    // Reports.
 
     @Override
     public void expected() {
@@ -392,7 +389,7 @@ final class HomeLane implements LaneHandler {
                 case CONGESTION -> link.onAlarm(Wire.readString(in));
                 case THROTTLE -> link.onThrottle(subject, in.readBoolean());
                 case ANSWER -> requests.complete(subject, in);
-                case FIGURES -> home.figures(subject, FiguresCodec.read(in));
+                case FIGURES -> peer.figures(subject, FiguresCodec.read(in));
                 default -> toConsumer(report, subject, in);
             }
         }
@@ -403,7 +400,7 @@ final class HomeLane implements LaneHandler {
         switch (extension) {
             case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
             case Numbers.HELLO -> onHello(content.readInt());
-            case Numbers.RESUMPTION_REQUEST -> home.resumptionRequested(loop, content.readLong());
+            case Numbers.RESUMPTION_REQUEST -> peer.resumptionRequested(loop, content.readLong());
             default -> {
                 return false;
             }
@@ -412,7 +409,7 @@ final class HomeLane implements LaneHandler {
     }
 
     private void onHello(int version) {
-        homeVersion = version;
+        peerVersion = version;
         if (version >= 4) {
             outbox.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
         }
@@ -437,7 +434,7 @@ final class HomeLane implements LaneHandler {
             case WANTS_CREDIT -> subscriber.wantsCredit();
             case CREDIT_RETURNED -> subscriber.creditReturned(in.readInt());
             case CREDIT_REQUIRED -> subscriber.creditRequired(in.readBoolean());
-            case STANDBY -> home.setStandby(number, in.readBoolean());
+            case STANDBY -> peer.setStandby(number, in.readBoolean());
             case CANCELLED -> {
                 forget(number);
                 subscriber.cancelled(Numbers.CANCELLATIONS.read(in));
@@ -446,7 +443,7 @@ final class HomeLane implements LaneHandler {
         }
     }
 
-    /** What publishers wait to hear of, by queue. */
+    /** Unanswered publishes, by queue. */
     Map<Long, QueueLag> lags() {
         return publishes.lags();
     }
@@ -455,7 +452,7 @@ final class HomeLane implements LaneHandler {
         return publishes.unreceived();
     }
 
-    // The end.
+    // Closing.
 
     @Override
     public void closed(String reason) {
@@ -463,15 +460,15 @@ final class HomeLane implements LaneHandler {
         giveUp();
     }
 
-    /** Tells everybody who waits that the home cannot be reached. */
+    /** Fails all pending work as unreachable. */
     void giveUp() {
         isGivenUp = true;
         outbox.close();
         publishes.giveUp(isOpen ? PublishOutcome.UNKNOWN : PublishOutcome.UNREACHABLE);
         List<Consumer> served = new ArrayList<>(consumers.values());
-        consumers.keySet().forEach(home::forget);
+        consumers.keySet().forEach(peer::forget);
         consumers.clear();
-        requests.failAll("the home node is unreachable");
+        requests.failAll("the leader's node is unreachable");
         for (Consumer consumer : served) {
             if (consumer.accepted) {
                 consumer.subscriber.cancelled(Subscriber.Cancellation.QUEUE_UNREACHABLE);

@@ -25,29 +25,29 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Another node that is the home of queues, with a link for each loop here. Any thread. */
-final class Home {
+/** Another node that leads queues, with one link for each local loop. Any thread. */
+final class LeaderNode {
     private final NodeId node;
     private final Incarnation self;
     private final List<MessageFormat> formats;
-    private final List<HomeLink> links;
-    private final Receiver<HomeLink> connect = HomeLink::connect;
+    private final List<LeaderLink> links;
+    private final Receiver<LeaderLink> connect = LeaderLink::connect;
 
-    /** Its queues, by their ids. */
+    /** The queues that it leads, by store id. */
     private final Map<Long, RemoteQueue> queues = new ConcurrentHashMap<>();
 
     /** The queues of which it has the leader or another replica, by their ids in the catalog. */
     private final Map<Long, FailoverQueue> replicas = new ConcurrentHashMap<>();
 
-    /** Consumers here, by their numbers, with their tags. */
+    /** The tags of local consumers, by consumer number. */
     private final Map<Long, String> consumers = new ConcurrentHashMap<>();
 
-    /** Those of them that stand by at an elastic queue. */
+    /** The consumers that are on standby at an elastic queue. */
     private final Set<Long> standby = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong lastConsumer = new AtomicLong();
 
-    /** How many links have as much on their way as they may. */
+    /** How many links have a full publish window. */
     private final AtomicInteger full = new AtomicInteger();
 
     /** This process's own limit on all that it sends to queues. */
@@ -56,10 +56,10 @@ final class Home {
     private final DropCounters drops;
     private final LongAdder dropped = new LongAdder();
 
-    /** That of any link. */
+    /** The alarm that any of the links has reported. */
     private volatile @Nullable HomeCongestion alarm;
 
-    Home(
+    LeaderNode(
             NodeId node,
             Incarnation self,
             List<MessageFormat> formats,
@@ -72,14 +72,15 @@ final class Home {
         this.node = node;
         this.self = self;
         this.formats = formats;
-        this.links = loops.stream().map(loop -> new HomeLink(this, links, loop)).toList();
+        this.links =
+                loops.stream().map(loop -> new LeaderLink(this, links, loop)).toList();
     }
 
     NodeId node() {
         return node;
     }
 
-    /** This node: not the home. */
+    /** The local node. */
     Incarnation self() {
         return self;
     }
@@ -130,7 +131,6 @@ final class Home {
         queues.remove(queue.id(), queue);
     }
 
-    /** Its queues, as far as this node knows. */
     Collection<RemoteQueue> queues() {
         return queues.values();
     }
@@ -143,7 +143,7 @@ final class Home {
 
     LinkFigures linkFigures() {
         return new LinkFigures(
-                links.stream().map(HomeLink::unreceived).reduce(QueueLag.NONE, QueueLag::and),
+                links.stream().map(LeaderLink::unreceived).reduce(QueueLag.NONE, QueueLag::and),
                 links.stream().flatMap(link -> link.lags().values().stream()).reduce(QueueLag.NONE, QueueLag::and),
                 dropped.sum());
     }
@@ -156,22 +156,22 @@ final class Home {
 
     /** Whether every loop can send to its queues. */
     boolean isReachable() {
-        return links.stream().noneMatch(HomeLink::isDown);
+        return links.stream().noneMatch(LeaderLink::isDown);
     }
 
-    /** Whether it has any queues. */
+    /** Whether it has a replica of any queue. */
     boolean isUsed() {
         return !queues.isEmpty() || !replicas.isEmpty();
     }
 
-    /** The lane of a loop, on it; null: the home cannot be reached. */
-    @Nullable HomeLane lane(Loop from) {
+    /** The calling loop's lane, or null if the node is unreachable. */
+    @Nullable OriginLane lane(Loop from) {
         return links.get(from.index()).lane();
     }
 
-    /** As {@link #lane}, for somebody who needs no queue there: a first message may wait until it is open. */
-    @Nullable HomeLane connected(Loop from) {
-        HomeLink link = links.get(from.index());
+    /** As {@link #lane}, but connects even if the node has no queue. For direct replies. */
+    @Nullable OriginLane connected(Loop from) {
+        LeaderLink link = links.get(from.index());
         link.connect();
         return link.lane();
     }
@@ -203,22 +203,21 @@ final class Home {
         return consumers.get(consumer);
     }
 
-    /** So many links more have as much on their way as they may, or less. */
+    /** Changes the count of full publish windows. */
     void full(int change) {
         full.addAndGet(change);
     }
 
-    /** A link has heard that an alarm begins or ends. */
     synchronized void alarmChanged() {
         alarm = links.stream()
-                .map(HomeLink::alarm)
+                .map(LeaderLink::alarm)
                 .filter(why -> !why.isEmpty())
                 .findFirst()
                 .map(HomeCongestion::new)
                 .orElse(null);
     }
 
-    /** Why publishers have to wait; null: they need not. */
+    /** Why publishers are blocked, or null. */
     @Nullable HomeCongestion congestion() {
         HomeCongestion lasting = alarm;
         if (lasting != null) {
@@ -232,7 +231,6 @@ final class Home {
         return queues.get(id);
     }
 
-    /** A queue's home tells how it stands. */
     void figures(long id, QueueFigures figures) {
         RemoteQueue queue = queues.get(id);
         if (queue != null) {

@@ -8,17 +8,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one loop reaches the queues of another node: by a lane, and when that is lost by the next. Work waits for the first lane, and
- * for one to a node that has returned. At other times without a lane it fails at once.
+ * One loop's lane to another node, which it reopens after a loss. Work waits for the first lane, and for one to a node
+ * that has returned. At other times without a lane it fails at once.
  */
-final class HomeLink {
+final class LeaderLink {
     /** How long work waits for a lane to open. */
     private static final int OPENING_MILLIS = Links.SILENCE_MILLIS;
 
-    private final Home home;
+    private final LeaderNode peer;
     private final Links links;
     private final Loop loop;
-    private @Nullable HomeLane lane;
+    private @Nullable OriginLane lane;
     private boolean isConnecting;
     private boolean hasTried;
     private volatile boolean isDown;
@@ -26,21 +26,21 @@ final class HomeLink {
     private volatile Map<Long, QueueLag> lags = Map.of();
     private volatile QueueLag unreceived = QueueLag.NONE;
 
-    // What the home has said by this lane. It ends with the lane, for nobody will say when it is over.
+    // Reported over the current lane, and reset when it closes.
     private volatile String alarm = "";
     private final Map<Long, RemoteQueue> throttled = new HashMap<>();
 
     /** That of the last delivery that came by any lane: those of earlier ones must not be taken for it. */
     private int lastAttempt;
 
-    HomeLink(Home home, Links links, Loop loop) {
-        this.home = home;
+    LeaderLink(LeaderNode peer, Links links, Loop loop) {
+        this.peer = peer;
         this.links = links;
         this.loop = loop;
     }
 
-    Home home() {
-        return home;
+    LeaderNode peer() {
+        return peer;
     }
 
     Loop loop() {
@@ -55,10 +55,10 @@ final class HomeLink {
         return ++lastAttempt;
     }
 
-    /** The lane to use; null: the home cannot be reached. */
-    @Nullable HomeLane lane() {
-        if (!hasTried && home.isUsed()) {
-            connect(); // A client may know of the first queue before this loop is told.
+    /** Null if the node is unreachable. */
+    @Nullable OriginLane lane() {
+        if (!hasTried && peer.isUsed()) {
+            connect(); // A client may know of the first queue before this loop has connected.
         }
         return lane;
     }
@@ -68,29 +68,29 @@ final class HomeLink {
         return isDown;
     }
 
-    /** Has it connect, if it does not. */
+    /** Opens a lane, unless one is open or opening. */
     void connect() {
         if (isConnecting) {
             return;
         }
         isConnecting = true;
-        HomeLane next = new HomeLane(this, ++lanes);
+        OriginLane next = new OriginLane(this, ++lanes);
         if (!hasTried) {
             hasTried = true;
             awaitOpening(next);
         }
-        links.open(home.node(), Links.Service.QUEUES, loop.index(), loop, next);
+        links.open(peer.node(), Links.Service.QUEUES, loop.index(), loop, next);
     }
 
     /** Lets work wait in a lane that is not open yet. */
-    void awaitOpening(HomeLane pending) {
+    void awaitOpening(OriginLane pending) {
         if (lane == null && !pending.isGivenUp()) {
             lane = pending;
             loop.schedule(() -> timeOut(pending), OPENING_MILLIS);
         }
     }
 
-    private void timeOut(HomeLane pending) {
+    private void timeOut(OriginLane pending) {
         if (lane == pending && !pending.isOpen()) {
             lane = null;
             isDown = true;
@@ -98,31 +98,31 @@ final class HomeLink {
         }
     }
 
-    /** A lane is there. Returns whether it is to be used: not if those who waited for it have been told that it will not come. */
-    boolean opened(HomeLane which) {
+    /** Returns false for a lane that opened after its timeout, since its work has failed. */
+    boolean opened(OriginLane which) {
         if (which.isGivenUp()) {
             return false;
         }
         lane = which;
         isDown = false;
-        home.laneOpened();
-        loop.schedule(() -> look(which), 0);
+        peer.laneOpened();
+        loop.schedule(() -> updateStatistics(which), 0);
         return true;
     }
 
-    /** For operators, from time to time: how queues stand there, and what is on its way to them from here. */
-    private void look(HomeLane by) {
-        if (lane != by) {
+    /** Periodically updates the lag statistics and the set of watched queues. */
+    private void updateStatistics(OriginLane current) {
+        if (lane != current) {
             return;
         }
-        lags = by.lags();
-        unreceived = by.unreceived();
+        lags = current.lags();
+        unreceived = current.unreceived();
         if (loop.index() == 0) {
-            by.watch(home.queues());
+            current.watch(peer.queues());
         }
         loop.schedule(
-                () -> look(by),
-                Math.max(WatchedFigures.INTERVAL_MILLIS, home.queues().size()));
+                () -> updateStatistics(current),
+                Math.max(WatchedFigures.INTERVAL_MILLIS, peer.queues().size()));
     }
 
     /** By queue. Any thread. */
@@ -130,24 +130,24 @@ final class HomeLink {
         return lags;
     }
 
-    /** What is not known to have arrived. Any thread. */
+    /** The publishes whose receipt the node has not reported. Any thread. */
     QueueLag unreceived() {
         return unreceived;
     }
 
-    /** The home's alarm, in its own words; empty: it has none. Any thread. */
+    /** The text of the node's resource alarm, or empty. Any thread. */
     String alarm() {
         return alarm;
     }
 
     void onAlarm(String why) {
         alarm = why;
-        home.alarmChanged();
+        peer.alarmChanged();
     }
 
     /** Whether publishers to a queue should pause for its consumers. */
     void onThrottle(long id, boolean on) {
-        RemoteQueue queue = on ? home.queue(id) : throttled.remove(id);
+        RemoteQueue queue = on ? peer.queue(id) : throttled.remove(id);
         if (queue == null) {
             return;
         }
@@ -158,12 +158,12 @@ final class HomeLink {
         }
     }
 
-    /** A lane is lost, or could not be had. */
+    /** A lane has closed, or failed to open. */
     void lost() {
         boolean wasOpen = lane != null && lane.isOpen();
         lane = null;
         if (wasOpen) {
-            home.laneLost(loop);
+            peer.laneLost(loop);
         }
         lags = Map.of();
         unreceived = QueueLag.NONE;
@@ -171,7 +171,7 @@ final class HomeLink {
         throttled.values().forEach(queue -> queue.throttle(-1));
         throttled.clear();
         isConnecting = false;
-        isDown = home.isUsed();
+        isDown = peer.isUsed();
         if (isDown) {
             connect();
         } else {
