@@ -1005,7 +1005,7 @@ const scenarios = {
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await window.visit('queues', '/', 'orders');
-    await note('The key delivery-limit of policy limits has no effect: it applies only to quorum queues.');
+    await note('The key delivery-limit of policy limits has no effect: it applies only to quorum queues and elastic queues.');
     await note('Use manual acknowledgement');
     await note('The argument x-stream-offset has no effect');
     await note('The argument region has no effect');

@@ -26,16 +26,13 @@ public final class IgnoredSettings {
     private static final String EXCHANGES_ONLY = "it applies only to exchanges";
 
     /** Policy keys, and arguments without their prefix. */
-    private static final Set<String> QUORUM_ONLY = Set.of(
-            Policy.DELIVERY_LIMIT,
-            STRATEGY,
-            GroupSize.POLICY_KEY,
-            withoutPrefix(GroupSize.TARGET),
-            PlacementTag.POLICY_KEY);
+    private static final Set<String> QUORUM_ONLY =
+            Set.of(STRATEGY, GroupSize.POLICY_KEY, withoutPrefix(GroupSize.TARGET), PlacementTag.POLICY_KEY);
 
     private static final Set<String> QUEUE_ARGUMENTS = Stream.of(
                     QueueArguments.NAMES,
                     ElasticArguments.NAMES,
+                    QueueOption.NAMES,
                     List.of(
                             PREFIX + LocatorArgument.MASTER,
                             GroupSize.INITIAL,
@@ -65,7 +62,7 @@ public final class IgnoredSettings {
         List<IgnoredSetting> ignored = ofArguments(
                 queue.arguments(),
                 name -> QUEUE_ARGUMENTS.contains(name)
-                        ? unfit(withoutPrefix(name), queue)
+                        ? onArgument(withoutPrefix(name), queue)
                         : unsupported(name, QUEUE_ARGUMENTS));
         EffectivePolicy effective = queue.policy();
         effective
@@ -139,9 +136,17 @@ public final class IgnoredSettings {
 
     // The rules.
 
+    private static @Nullable String onArgument(String key, QueueRecord queue) {
+        QueueOption option = QueueOption.of(key);
+        String fault = option == null ? null : option.fault(queue.arguments());
+        return fault == null ? unfit(key, queue) : fault;
+    }
+
     private static @Nullable String onQueue(String key, Object value, QueueRecord queue) {
         String reason = inPolicy(key, Policy.Target.QUEUES);
-        reason = reason == null ? overridden(value, queue.arguments(), PREFIX + key) : reason;
+        if (reason == null && !QueueOption.KEYS.contains(key)) {
+            reason = overridden(value, queue.arguments(), PREFIX + key);
+        }
         return reason == null ? unfit(key, queue) : reason;
     }
 
@@ -179,6 +184,12 @@ public final class IgnoredSettings {
                     : null;
         } else if (!queue.isElastic() && ElasticArguments.NAMES.contains(PREFIX + key)) {
             return ELASTIC_ONLY;
+        } else if (!queue.isElastic() && QueueOption.of(key) == QueueOption.ON_DELIVERY_LIMIT) {
+            return ELASTIC_ONLY;
+        } else if (!queue.isElastic() && !settings.quorum() && key.equals(Policy.DELIVERY_LIMIT)) {
+            return "it applies only to quorum queues and elastic queues";
+        } else if (key.startsWith("delayed-retry-") && RetryArguments.isIncomplete(queue)) {
+            return "delayed retry needs delayed-retry-type and a delayed-retry-min above 0";
         } else if (key.equals("dead-letter-routing-key") && settings.deadLetterExchange() == null) {
             return "the queue has no dead-letter exchange";
         } else if (!settings.quorum()) {

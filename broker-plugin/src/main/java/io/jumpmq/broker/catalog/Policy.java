@@ -130,7 +130,8 @@ public record Policy(
             LocatorArgument.MASTER,
             "queue master locator");
 
-    private static final Set<String> KEYS = Stream.of(MIN_VALUES.keySet(), TEXTS.keySet(), Set.of(GroupSize.POLICY_KEY))
+    private static final Set<String> KEYS = Stream.of(
+                    MIN_VALUES.keySet(), TEXTS.keySet(), QueueOption.KEYS, Set.of(GroupSize.POLICY_KEY))
             .flatMap(Set::stream)
             .collect(Collectors.toUnmodifiableSet());
 
@@ -182,6 +183,7 @@ public record Policy(
         boolean forUsers = !operator;
         unknown.removeIf(key -> MIN_VALUES.containsKey(key)
                 || IGNORED.contains(key)
+                || QueueOption.KEYS.contains(key)
                 || key.equals("overflow")
                 || key.equals(GroupSize.POLICY_KEY)
                 || key.equals(PlacementTag.POLICY_KEY)
@@ -221,6 +223,16 @@ public record Policy(
     private static Object checked(String key, @Nullable Object given) {
         Object value =
                 given instanceof Number number && Inequivalence.isInteger(number) ? (Object) number.longValue() : given;
+        QueueOption option = QueueOption.of(key);
+        if (option != null) {
+            Object parsed = option.parse(value);
+            if (parsed == null) {
+                throw invalid("invalid " + key + ": " + option.whyInvalid(value));
+            }
+            return parsed;
+        } else if (key.equals(DELIVERY_LIMIT) && value != null) {
+            value = TextValues.parse(value);
+        }
         Long min = MIN_VALUES.get(key);
         if (min != null) {
             Long max = ElasticArguments.MAX_VALUES.get(key);

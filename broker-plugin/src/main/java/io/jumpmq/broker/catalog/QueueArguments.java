@@ -80,6 +80,14 @@ public final class QueueArguments {
         return new QueueArguments(declared, policy).read(declared, memberWeights);
     }
 
+    /** Converts the values that a declaration gives as text; see {@link ElasticArguments#typed}. */
+    public static Command.DeclareQueue typed(Command.DeclareQueue declare, Catalog catalog) {
+        Command.DeclareQueue typed = ElasticArguments.typed(declare, catalog);
+        return typed.arguments().get(DELIVERY_LIMIT) instanceof LongString text
+                ? typed.with(typed.arguments().with(DELIVERY_LIMIT, TextValues.parse(text)))
+                : typed;
+    }
+
     /** Whether a queue that was declared with these is a quorum queue. */
     public static boolean isQuorum(FieldTable arguments) {
         return "quorum".equals(arguments.text(TYPE));
@@ -124,7 +132,8 @@ public final class QueueArguments {
                 deliveryLimit,
                 given.truth("x-single-active-consumer"),
                 consumerTimeout(),
-                declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights) : null);
+                declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights) : null,
+                RetryArguments.settings(declared, policy));
     }
 
     /** A negative limit means none: the other of argument and policy counts then, but not the server's default. */
@@ -151,7 +160,7 @@ public final class QueueArguments {
 
     private void requireFitting(boolean quorum, Change.QueueDeclared declared) {
         for (String name : quorum ? NOT_FOR_QUORUM : NOT_FOR_CLASSIC) {
-            if (arguments.has(name)) {
+            if (arguments.has(name) && !(declared.elastic() && name.equals(DELIVERY_LIMIT))) {
                 throw new AmqpException(
                         ReplyCode.PRECONDITION_FAILED,
                         "invalid arg '" + name + "' for " + given.queue() + " of queue type "

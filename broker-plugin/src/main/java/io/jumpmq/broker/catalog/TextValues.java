@@ -11,7 +11,7 @@ final class TextValues {
 
     /** The boolean or the integer that a text spells; any other value as it is. */
     static Object parse(Object value) {
-        String text = value instanceof LongString ? value.toString() : "";
+        String text = value instanceof LongString || value instanceof String ? value.toString() : "";
         if (text.equalsIgnoreCase("true") || text.equalsIgnoreCase("false")) {
             return Boolean.valueOf(text);
         }

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -49,6 +51,11 @@ class EffectsTest {
             Function<QueueSettings, Object> rule,
             Object expected,
             String test) {}
+
+    private static Effect retry(Object value, Function<RetrySettings, Object> rule, Object expected) {
+        return new Effect(
+                value, ELASTIC, rule.compose(QueueSettings::retry), expected, "broker.queue.ElasticStoryTest#*");
+    }
 
     private static Map<String, Effect> arguments() {
         Map<String, Effect> effects = new LinkedHashMap<>();
@@ -163,6 +170,11 @@ class EffectsTest {
         effects.put(
                 "x-member-ttl",
                 new Effect(5, ELASTIC, settings -> settings.elastic().ttlMillis(), 5L, ELASTIC_TEST));
+        effects.put("x-delayed-retry-type", retry("all", RetrySettings::type, RetrySettings.Type.ALL));
+        effects.put("x-delayed-retry-min", retry(5, RetrySettings::minMillis, 5L));
+        effects.put("x-delayed-retry-max", retry(5, RetrySettings::maxMillis, 5L));
+        effects.put("x-delayed-retry-multiplier", retry(1.5, RetrySettings::multiplier, 1.5));
+        effects.put("x-on-delivery-limit", retry("pause", RetrySettings::pausesAtLimit, true));
         return effects;
     }
 
@@ -183,7 +195,8 @@ class EffectsTest {
         listed.addAll(CHECKED_ONLY);
         assertThat(listed)
                 .containsExactlyInAnyOrderElementsOf(
-                        Stream.concat(QueueArguments.NAMES.stream(), ElasticArguments.NAMES.stream())
+                        Stream.of(QueueArguments.NAMES, ElasticArguments.NAMES, QueueOption.NAMES)
+                                .flatMap(List::stream)
                                 .toList());
     }
 

@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.settings.RetrySettings;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,7 @@ final class Rules {
     private OptionalInt deliveryLimit = OptionalInt.empty();
     private boolean singleActiveConsumer;
     private @Nullable ElasticSettings elastic;
+    private RetrySettings retry = RetrySettings.NONE;
 
     static Rules plain() {
         return new Rules();
@@ -109,6 +111,11 @@ final class Rules {
         return this;
     }
 
+    Rules retry(RetrySettings settings) {
+        retry = settings;
+        return this;
+    }
+
     QueueSettings settings() {
         return new QueueSettings(
                 quorum,
@@ -126,6 +133,7 @@ final class Rules {
                 deliveryLimit,
                 singleActiveConsumer,
                 OptionalLong.empty(),
-                elastic);
+                elastic,
+                retry);
     }
 }

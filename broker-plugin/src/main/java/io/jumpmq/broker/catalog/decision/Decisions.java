@@ -269,6 +269,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> admitMember(Command.AdmitMember command) {
         ElasticUpgrade.requireAdmissible(command, catalog);
+        OptionUpgrade.requireAdmissible(command, catalog);
         DeletionProtection.requireAdmissible(command, catalog);
         holding.requireAdmissible(command);
         PlacementTag.requireAdmissible(command, catalog);

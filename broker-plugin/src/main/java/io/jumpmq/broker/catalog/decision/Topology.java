@@ -132,6 +132,7 @@ final class Topology {
             if (knowsElastic) {
                 ElasticArguments.requireEquivalent(declare.arguments(), existing);
             }
+            OptionUpgrade.requireEquivalent(declare.arguments(), existing, cluster);
             return List.of();
         }
         requireShort("queue name", declare.name());
@@ -154,6 +155,7 @@ final class Topology {
                 declare.arguments(),
                 knowsElastic && ElasticArguments.asksForIt(declare.arguments()));
         QueueArguments.settings(declared, EffectivePolicy.NONE, Map.of()); // Refuses what makes no sense.
+        OptionUpgrade.requireValid(declared, cluster);
         return List.of(declared);
     }
 

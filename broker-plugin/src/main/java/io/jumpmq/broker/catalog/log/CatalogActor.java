@@ -5,8 +5,8 @@ import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.ElasticArguments;
 import io.jumpmq.broker.catalog.InapplicableException;
+import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.decision.Decisions;
@@ -283,7 +283,7 @@ public final class CatalogActor implements CatalogLog.Machine {
     private CatalogLog.Batch batch(List<Command> commands, String user, boolean awaited) {
         List<Command> placed = new ArrayList<>(commands);
         placed.replaceAll(command -> command instanceof Command.DeclareQueue queue
-                ? withDefaults(ElasticArguments.typed(queue, catalog))
+                ? withDefaults(QueueArguments.typed(queue, catalog))
                 : command);
         return new CatalogLog.Batch(placed, user, awaited, loop.wallMillis());
     }

@@ -41,7 +41,8 @@ public record QueueSettings(
         OptionalInt deliveryLimit,
         boolean singleActiveConsumer,
         OptionalLong consumerTimeoutMillis,
-        @Nullable ElasticSettings elastic) {
+        @Nullable ElasticSettings elastic,
+        RetrySettings retry) {
 
     /** A queue that is not elastic. */
     public QueueSettings(
@@ -76,7 +77,8 @@ public record QueueSettings(
                 deliveryLimit,
                 singleActiveConsumer,
                 consumerTimeoutMillis,
-                null);
+                null,
+                RetrySettings.NONE);
     }
 
     /** What is dropped or refused when a queue is full. */

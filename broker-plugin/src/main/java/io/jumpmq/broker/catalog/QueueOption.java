@@ -1,0 +1,126 @@
+package io.jumpmq.broker.catalog;
+
+import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
+
+import io.jumpmq.value.FieldTable;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queue arguments of catalog version 5. Each is also a policy key, and accepts numbers as text. Earlier releases
+ * stored them unchecked, so only a new declaration is refused for an invalid value; a stored one has no effect.
+ */
+public enum QueueOption {
+    RETRY_TYPE("delayed-retry-type", Values.words("disabled", "all", "failed", "returned")),
+    RETRY_MIN("delayed-retry-min", Values.integers(0, MAX_MILLIS)),
+    RETRY_MAX("delayed-retry-max", Values.integers(0, MAX_MILLIS)),
+    RETRY_MULTIPLIER("delayed-retry-multiplier", Values.decimals(1, 1_000)),
+    ON_DELIVERY_LIMIT("on-delivery-limit", Values.words("dead-letter", "pause"));
+
+    static final List<String> NAMES =
+            Stream.of(values()).map(QueueOption::argument).toList();
+    public static final Set<String> KEYS =
+            Stream.of(values()).map(option -> option.key).collect(Collectors.toUnmodifiableSet());
+
+    /** The valid values: their description, and a parser that gives null for any other text. */
+    private record Values(String expected, Function<String, @Nullable Object> parser) {
+        private static final Pattern INTEGER = Pattern.compile("[0-9]{1,18}");
+        private static final Pattern DECIMAL = Pattern.compile("[0-9]{1,18}(\\.[0-9]{1,18})?");
+
+        static Values words(String... words) {
+            return new Values(
+                    "one of " + String.join(", ", words), text -> List.of(words).contains(text) ? text : null);
+        }
+
+        static Values integers(long min, long max) {
+            return new Values(
+                    "an integer from " + min + " to " + max,
+                    text -> isWithin(INTEGER, text, min, max) ? Long.valueOf(text) : null);
+        }
+
+        static Values decimals(long min, long max) {
+            return new Values(
+                    "a number from " + min + " to " + max,
+                    text -> isWithin(DECIMAL, text, min, max) ? Double.valueOf(text) : null);
+        }
+
+        private static boolean isWithin(Pattern form, String text, long min, long max) {
+            return form.matcher(text).matches() && Double.parseDouble(text) >= min && Double.parseDouble(text) <= max;
+        }
+    }
+
+    private final String key;
+
+    @SuppressWarnings("ImmutableEnumChecker") // The parsers have no state.
+    private final Values valid;
+
+    QueueOption(String key, Values valid) {
+        this.key = key;
+        this.valid = valid;
+    }
+
+    /** The option with this policy key; null if there is none. */
+    static @Nullable QueueOption of(String key) {
+        return Stream.of(values())
+                .filter(option -> option.key.equals(key))
+                .findAny()
+                .orElse(null);
+    }
+
+    String argument() {
+        return "x-" + key;
+    }
+
+    /** A {@link String}, {@link Long} or {@link Double}; null if the value is absent or invalid. */
+    @Nullable Object parse(@Nullable Object given) {
+        return valid.parser.apply(String.valueOf(given));
+    }
+
+    String whyInvalid(@Nullable Object given) {
+        return "expected " + valid.expected + ", got " + (given instanceof byte[] ? "a byte array" : given);
+    }
+
+    /** Why the argument is invalid; null if it is valid or absent. */
+    @Nullable String fault(FieldTable arguments) {
+        Object given = arguments.get(argument());
+        return arguments.has(argument()) && parse(given) == null ? whyInvalid(given) : null;
+    }
+
+    /** The value in effect: the lower of two integers, else the policy's, else the argument's. Null if unset. */
+    @Nullable Object value(FieldTable arguments, EffectivePolicy policy) {
+        Object argument = parse(arguments.get(argument()));
+        Object ofPolicy = policy.definition().get(key);
+        if (argument instanceof Long a && ofPolicy instanceof Long b) {
+            return Math.min(a, b);
+        }
+        return ofPolicy == null ? argument : ofPolicy;
+    }
+
+    /** Refuses a new queue with an invalid value (406). */
+    public static void requireValid(Change.QueueDeclared declared) {
+        for (QueueOption option : values()) {
+            String fault = option.fault(declared.arguments());
+            if (fault != null) {
+                throw new ArgumentReader(declared, NAMES).invalid(option.argument(), fault);
+            }
+        }
+    }
+
+    /** A declaration of an existing queue may omit an option, but not give it another value (406). */
+    public static void requireEquivalent(FieldTable arguments, QueueRecord existing) {
+        for (QueueOption option : values()) {
+            String name = option.argument();
+            Object value = option.parse(arguments.get(name));
+            if (arguments.has(name)
+                    && (value == null
+                            || !value.equals(option.parse(existing.arguments().get(name))))) {
+                Inequivalence.require(arguments, existing.arguments(), List.of(name), existing);
+            }
+        }
+    }
+}

@@ -1,0 +1,34 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.value.FieldTable;
+import java.util.Locale;
+
+/** Reads the options for delayed retries and for the delivery limit. */
+final class RetryArguments {
+    /** Without a multiplier the maximum defaults to the minimum, as in RabbitMQ. That would cancel a multiplier. */
+    private static final long DEFAULT_EXPONENTIAL_MAX_MILLIS = 3_600_000;
+
+    private RetryArguments() {}
+
+    static RetrySettings settings(Change.QueueDeclared declared, EffectivePolicy policy) {
+        FieldTable arguments = declared.arguments();
+        RetrySettings.Type type = QueueOption.RETRY_TYPE.value(arguments, policy) instanceof String word
+                ? RetrySettings.Type.valueOf(word.toUpperCase(Locale.ROOT))
+                : RetrySettings.Type.DISABLED;
+        long min = QueueOption.RETRY_MIN.value(arguments, policy) instanceof Long millis ? millis : 0;
+        double multiplier = QueueOption.RETRY_MULTIPLIER.value(arguments, policy) instanceof Double factor
+                ? factor
+                : RetrySettings.LINEAR;
+        long defaultMax = multiplier == RetrySettings.LINEAR ? min : Math.max(min, DEFAULT_EXPONENTIAL_MAX_MILLIS);
+        long max = QueueOption.RETRY_MAX.value(arguments, policy) instanceof Long millis ? millis : defaultMax;
+        boolean pauses = declared.elastic() && "pause".equals(QueueOption.ON_DELIVERY_LIMIT.value(arguments, policy));
+        return new RetrySettings(type, min, max, multiplier, pauses);
+    }
+
+    /** Whether a queue has only a part of what delayed retry needs, and is not disabled on purpose. */
+    static boolean isIncomplete(QueueRecord queue) {
+        return !queue.settings().retry().isEnabled()
+                && !"disabled".equals(QueueOption.RETRY_TYPE.value(queue.arguments(), queue.policy()));
+    }
+}

@@ -1,0 +1,35 @@
+package io.jumpmq.broker.queue.settings;
+
+/**
+ * What a queue does with a message that a consumer gives back.
+ *
+ * @param multiplier by which each delay exceeds the one before; {@link #LINEAR} if failures add {@code minMillis}
+ * @param pausesAtLimit whether the delivery limit pauses a key instead of dead-lettering its message
+ */
+public record RetrySettings(Type type, long minMillis, long maxMillis, double multiplier, boolean pausesAtLimit) {
+    public static final double LINEAR = 0;
+    public static final RetrySettings NONE = new RetrySettings(Type.DISABLED, 0, 0, LINEAR, false);
+
+    /** Which messages are delayed. */
+    public enum Type {
+        DISABLED,
+        ALL,
+        FAILED,
+        RETURNED
+    }
+
+    public boolean isEnabled() {
+        return type != Type.DISABLED && minMillis > 0;
+    }
+
+    /** Whether a message that has failed, or else was only returned, is delayed. */
+    public boolean delays(boolean failed) {
+        return isEnabled() && type != (failed ? Type.RETURNED : Type.FAILED);
+    }
+
+    /** The delay of a message with so many failures, including this one, and so many earlier delays. */
+    public long delayMillis(int failures, int earlierDelays) {
+        double factor = multiplier == LINEAR ? Math.max(1, failures) : Math.pow(multiplier, earlierDelays);
+        return Math.min(maxMillis, (long) (minMillis * factor));
+    }
+}
