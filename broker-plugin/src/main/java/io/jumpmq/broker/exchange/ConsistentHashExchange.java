@@ -297,7 +297,7 @@ public final class ConsistentHashExchange implements ExchangeType {
                 member.routed().count(state.epoch());
                 keys.see(hash);
                 if (hotKeys.wants()) {
-                    hotKeys.see(bytes(hashed));
+                    hotKeys.see(KeySource.bytes(hashed), hash);
                 }
                 found.accept(member.destination());
             }
@@ -309,13 +309,6 @@ public final class ConsistentHashExchange implements ExchangeType {
             if (member != null) {
                 found.accept(member.destination());
             }
-        }
-
-        /** For people to recognize. */
-        private static byte[] bytes(@Nullable Object hashed) {
-            return hashed instanceof byte[] bytes
-                    ? bytes
-                    : String.valueOf(hashed).getBytes(UTF_8);
         }
 
         /** The hash of a routing key, or of a header's or a property's text. */

@@ -21,7 +21,7 @@ public final class HotKeys {
     /** A key that was seen less often is hot by chance. */
     private static final int MIN_SEEN = 8;
 
-    private final Map<KeyBytes, Count> counts = new HashMap<>();
+    private final Map<Key, Count> counts = new HashMap<>();
     private final int fadeAt;
     private long sampled;
 
@@ -32,10 +32,13 @@ public final class HotKeys {
      * A key that comes often.
      *
      * @param key in its first 256 bytes
+     * @param hash as passed to {@link #see}
      * @param share of all messages, an estimate from below
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    public record HotKey(byte[] key, double share) {}
+    public record HotKey(byte[] key, long hash, double share) {}
+
+    private record Key(KeyBytes start, long hash) {}
 
     private static final class Count {
         private long count;
@@ -57,9 +60,9 @@ public final class HotKeys {
         return ThreadLocalRandom.current().nextInt(ONE_IN) == 0;
     }
 
-    /** Notes the key of a message. */
-    public synchronized void see(byte[] bytes) {
-        KeyBytes key = new KeyBytes(bytes.length <= LONGEST_KEY ? bytes : Arrays.copyOf(bytes, LONGEST_KEY));
+    /** Notes the key of a message, with the hash that places it: a long, typed or missing key does not yield it. */
+    public synchronized void see(byte[] bytes, long hash) {
+        Key key = new Key(new KeyBytes(bytes.length <= LONGEST_KEY ? bytes : Arrays.copyOf(bytes, LONGEST_KEY)), hash);
         Count count = counts.get(key);
         if (count == null) {
             if (counts.size() == COUNTERS) {
@@ -93,7 +96,7 @@ public final class HotKeys {
         counts.forEach((key, count) -> {
             double min = (double) (count.count - count.error) / sampled;
             if (min >= share && count.count - count.error >= MIN_SEEN) {
-                hot.add(new HotKey(key.bytes(), min));
+                hot.add(new HotKey(key.start().bytes(), key.hash(), min));
             }
         });
         hot.sort(Comparator.comparingDouble(HotKey::share).reversed());

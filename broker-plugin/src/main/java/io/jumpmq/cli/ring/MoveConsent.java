@@ -13,15 +13,24 @@ final class MoveConsent {
     @Option(
             names = "--ask-above",
             paramLabel = "PERCENT",
-            description = "Ask for confirmation if more than this percentage of the keys would move. Default: 10.")
+            description = "Ask for confirmation if more than this percentage of the keys or messages would move."
+                    + " Default: 10.")
     private double askAbove = 10;
 
-    /** Asks if it has to; without anybody to ask, it refuses. */
-    boolean given(Console console, double share) {
-        if (yes || share * 100 <= askAbove) {
+    boolean given(Console console, double keys) {
+        return given(console, keys, MovedTraffic.UNKNOWN);
+    }
+
+    /** Asks if the share of keys or of messages is above the limit; refuses then if there is no terminal. */
+    boolean given(Console console, double keys, MovedTraffic traffic) {
+        double messages = traffic.share().orElse(0);
+        if (yes || Math.max(keys, messages) * 100 <= askAbove) {
             return true;
         }
-        String question = String.format(Locale.ROOT, "Move %.1f %% of all keys?", share * 100);
+        String question = String.format(Locale.ROOT, "Move %.1f %% of all keys", keys * 100)
+                + (traffic.share().isEmpty()
+                        ? "?"
+                        : String.format(Locale.ROOT, ", with about %.1f %% of the messages?", messages * 100));
         if (!console.interactive()) {
             throw new UsageException(question + " That is more than " + askAbove
                     + " %, and there is no terminal to confirm it; use --yes or raise --ask-above");

@@ -58,7 +58,9 @@ final class RingDiffCommand implements Callable<Integer> {
         RingState<String> after = rings.get(1);
         RingChange<String> change = new RingChange<>(before, after);
         console.print(
-                format == Format.json ? Json.pretty(RingReport.json(change, null)) : RingReport.difference(change));
+                format == Format.json
+                        ? Json.pretty(RingReport.json(change, null))
+                        : RingReport.difference(change, MovedTraffic.UNKNOWN));
         return RingFile.digest(before).equals(RingFile.digest(after)) ? ExitCodes.OK : ExitCodes.NO;
     }
 }

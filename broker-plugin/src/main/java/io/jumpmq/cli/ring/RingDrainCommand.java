@@ -2,6 +2,7 @@ package io.jumpmq.cli.ring;
 
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
@@ -57,9 +58,11 @@ final class RingDrainCommand implements Callable<Integer> {
         RingState<String> before = ring.state();
         if (before.weights().containsKey(name)) {
             RingPlan<String> plan = RingPlan.of(before, Map.of(name, 0));
-            console.print(RingReport.plan(ring.title(), plan));
-            ring.health().warnOf(plan.change(), console);
-            if (!consent.given(console, plan.change().movement().total())) {
+            RingHealth health = ring.health();
+            MovedTraffic traffic = health.forecast(plan.change());
+            console.print(RingReport.plan(ring.title(), plan, traffic, Format.text));
+            health.warnOf(plan.change(), console);
+            if (!consent.given(console, plan.change().movement().total(), traffic)) {
                 return ExitCodes.NO;
             }
             ring.set(Map.of(name, 0), before.epoch());

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.management.api.RingForecast;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
 import java.util.LinkedHashMap;
@@ -175,6 +177,11 @@ final class RingHealth {
 
     private static void copy(JsonNode from, List<String> fields, ObjectNode to) {
         fields.stream().filter(from::has).forEach(field -> to.set(field, from.get(field)));
+    }
+
+    /** What a change would do to the ring's traffic. */
+    MovedTraffic forecast(RingChange<String> change) {
+        return MovedTraffic.of(Json.MAPPER.valueToTree(new RingForecast<>(change, ring, RingFile::shown).document()));
     }
 
     /** The share of all keys that a change moves to destinations that are down. */

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         name = "import",
         description = {
             "Replaces an exchange's ring and bindings with the exact contents of a ring file.",
-            "The queues must exist. Asks for confirmation if more keys would move than --ask-above allows."
+            "The queues must exist. Asks for confirmation if more keys or messages would move than --ask-above allows."
         },
         mixinStandardHelpOptions = true)
 final class RingImportCommand implements Callable<Integer> {
@@ -50,12 +50,14 @@ final class RingImportCommand implements Callable<Integer> {
         RingState<String> wanted = RingFile.read(RingArguments.given(file));
         RingState<String> before = ring.state();
         RingChange<String> change = new RingChange<>(before, wanted);
-        console.print(RingReport.difference(change));
-        ring.health(change).warnOf(change, console);
+        RingHealth health = ring.health(change);
+        MovedTraffic traffic = health.forecast(change);
+        console.print(RingReport.difference(change, traffic));
+        health.warnOf(change, console);
         if (dryRun || RingFile.digest(before).equals(RingFile.digest(wanted))) {
             return ExitCodes.OK;
         }
-        if (!consent.given(console, change.movement().total())) {
+        if (!consent.given(console, change.movement().total(), traffic)) {
             return ExitCodes.NO;
         }
         ring.restore(Json.MAPPER.readTree(RingFile.text(wanted)), before.epoch());

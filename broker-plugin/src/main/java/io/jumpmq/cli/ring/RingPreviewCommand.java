@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "preview",
         description =
-                "Shows the share of keys that new weights would move, and between which destinations. Changes nothing.",
+                "Shows the shares of keys and messages that new weights would move, and where to. Changes nothing.",
         mixinStandardHelpOptions = true)
 final class RingPreviewCommand implements Callable<Integer> {
     private final Console console;

@@ -25,7 +25,7 @@ public final class RingReport {
     private static final int WIDEST_MATRIX = 8;
     private static final int MAX_FLOWS = 20;
     private static final int LONGEST_NAME = 40;
-    private static final String NO_DESTINATION = "(none)";
+    static final String NO_DESTINATION = "(none)";
 
     private RingReport() {}
 
@@ -135,12 +135,10 @@ public final class RingReport {
         return text.replaceAll("\\p{Cntrl}", "\uFFFD");
     }
 
-    static String plan(String title, RingPlan<String> plan, Format format) {
-        return format == Format.json ? Json.pretty(json(plan.change(), plan.commands())) : plan(title, plan);
-    }
-
-    static String plan(String title, RingPlan<String> plan) {
-        return plan(title, plan, movement(plan.change(), ""));
+    static String plan(String title, RingPlan<String> plan, MovedTraffic traffic, Format format) {
+        return format == Format.json
+                ? Json.pretty(json(plan, traffic))
+                : plan(title, plan, movement(plan.change(), traffic));
     }
 
     private static String plan(String title, RingPlan<String> plan, String movement) {
@@ -164,7 +162,7 @@ public final class RingReport {
     static String planOfFile(String title, RingPlan<String> plan, List<String> weights, Format format) {
         RingState<String> before = plan.change().before();
         if (before.algorithm() != HashAlgorithm.RABBITMQ || before.bucketCount() == 0) {
-            return plan(title, plan, format);
+            return plan(title, plan, MovedTraffic.UNKNOWN, format);
         }
         RingChange<String> onRabbitMq = RabbitMqRingState.change(before, RingArguments.weights(weights));
         if (format == Format.json) {
@@ -181,23 +179,24 @@ public final class RingReport {
 
     /** A plan, and what the ring that it starts from is on each node. */
     static String preview(String title, RingPlan<String> plan, JsonNode nodes, RingHealth health, Format format) {
+        MovedTraffic traffic = health.forecast(plan.change());
         if (format == Format.json) {
-            Map<String, Object> json = json(plan.change(), plan.commands());
+            Map<String, Object> json = json(plan, traffic);
             json.put("moved_to_down", health.movedToDown(plan.change()));
             nodes.properties().forEach(field -> json.put(field.getKey(), field.getValue()));
             return Json.pretty(json);
         }
         String each = nodes(nodes);
-        return plan(title, plan) + (each.isEmpty() ? "" : "\nCurrent ring\n" + each);
+        return plan(title, plan, traffic, format) + (each.isEmpty() ? "" : "\nCurrent ring\n" + each);
     }
 
-    static String difference(RingChange<String> change) {
+    static String difference(RingChange<String> change, MovedTraffic traffic) {
         RingState<String> before = change.before();
         RingState<String> after = change.after();
         if (RingFile.digest(before).equals(RingFile.digest(after))) {
             return "Both rings route every key identically (digest " + RingFile.digest(before) + ").\n";
         }
-        return comparison(before, after) + movement(change, "");
+        return comparison(before, after) + movement(change, traffic);
     }
 
     static Map<String, Object> json(RingState<String> state) {
@@ -225,6 +224,12 @@ public final class RingReport {
         Movement<String> movement = change.movement();
         json.put("moved", movement.total());
         json.put("flows", movement.flows().stream().map(RingReport::json).toList());
+        return json;
+    }
+
+    private static Map<String, Object> json(RingPlan<String> plan, MovedTraffic traffic) {
+        Map<String, Object> json = json(plan.change(), plan.commands());
+        traffic.addTo(json);
         return json;
     }
 
@@ -290,12 +295,18 @@ public final class RingReport {
         return text.toString();
     }
 
+    private static String movement(RingChange<String> change, MovedTraffic traffic) {
+        return "\n" + traffic.text(change.movement().total()) + flows(change);
+    }
+
     private static String movement(RingChange<String> change, String where) {
-        Movement<String> movement = change.movement();
-        StringBuilder text = new StringBuilder("\n" + percent(movement.total()) + " of all keys move" + where + "\n");
-        List<Movement.Flow<String>> flows = movement.flows();
+        return "\n" + percent(change.movement().total()) + " of all keys move" + where + "\n" + flows(change);
+    }
+
+    private static String flows(RingChange<String> change) {
+        List<Movement.Flow<String>> flows = change.movement().flows();
         if (flows.isEmpty()) {
-            return text.toString();
+            return "";
         }
         Set<String> order = new LinkedHashSet<>(change.before().weights().keySet());
         order.addAll(change.after().weights().keySet());
@@ -303,8 +314,7 @@ public final class RingReport {
                 ordered(order, flows.stream().map(flow -> name(flow.from())).toList());
         Set<String> to =
                 ordered(order, flows.stream().map(flow -> name(flow.to())).toList());
-        return text.append(to.size() <= WIDEST_MATRIX ? matrix(flows, from, to) : list(flows))
-                .toString();
+        return to.size() <= WIDEST_MATRIX ? matrix(flows, from, to) : list(flows);
     }
 
     private static Set<String> ordered(Set<String> order, List<String> names) {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Changes weights, moving as few keys as possible, and shows the share that moves.",
             "An exchange of a running broker changes atomically. A ring file is created if it is missing.",
-            "For an exchange, asks for confirmation if more keys would move than --ask-above allows."
+            "For an exchange, asks for confirmation if more keys or messages would move than --ask-above allows."
         },
         mixinStandardHelpOptions = true)
 final class RingSetCommand implements Callable<Integer> {
@@ -97,13 +97,15 @@ final class RingSetCommand implements Callable<Integer> {
                     + ", not " + ifEpoch + "; check it with 'jumpmq ring show' and retry");
         }
         RingPlan<String> plan = RingArguments.plan(before, wanted.weights(), console);
-        console.print(RingReport.plan(wanted.exchange(), plan, format));
-        ring.health(plan.change()).warnOf(plan.change(), console);
+        RingHealth health = ring.health(plan.change());
+        MovedTraffic traffic = health.forecast(plan.change());
+        console.print(RingReport.plan(wanted.exchange(), plan, traffic, format));
+        health.warnOf(plan.change(), console);
         drain.check(ring, plan.change());
         if (dryRun || plan.commands().isEmpty()) {
             return dryRun ? ExitCodes.OK : await(ring, wanted, before.epoch());
         }
-        if (!consent.given(console, plan.change().movement().total())) {
+        if (!consent.given(console, plan.change().movement().total(), traffic)) {
             return ExitCodes.NO;
         }
         JsonNode done = ring.set(RingArguments.weights(wanted.weights()), before.epoch());

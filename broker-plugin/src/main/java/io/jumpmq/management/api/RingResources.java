@@ -67,18 +67,17 @@ final class RingResources {
                 .get(ring + "/locate", this::locate)
                 .ask(ring + "/preview", Call::visibleVhost, this::preview)
                 .putLarge(ring + "/weights", Call::vhost, this::setWeights)
-                .get(ring + "/uniformity", call -> {
-                    ConsistentHashRouter router = router(call);
-                    return Listing.of(call, status.document(call, router, router.state()));
-                })
+                .get(
+                        ring + "/uniformity",
+                        call -> Listing.of(
+                                call, status.document(call, router(call).state())))
                 .get(ring + "/history", call -> Answer.of(history(router(call))))
                 .get(ring + "/history/{epoch}/revert", call -> {
                     VirtualHost vhost = call.visibleVhost();
                     Command.RingArray array = before(call, router(call, vhost));
                     RingState<RingMember> now = router(call, vhost).state();
-                    return Answer.of(RingDocuments.change(
-                            new RingChange<>(now, Rings.restored(vhost, call.at("exchange"), array)),
-                            new RingReachability(node)));
+                    return Answer.of(status.change(
+                            call, new RingChange<>(now, Rings.restored(vhost, call.at("exchange"), array))));
                 })
                 .post(ring + "/history/{epoch}/revert", Call::vhost, call -> {
                     VirtualHost vhost = call.vhost();
@@ -138,7 +137,7 @@ final class RingResources {
         map.put("algorithm", state.algorithm().toString());
         map.put("hash_on", router.hashedOn());
         map.putAll(RingDocuments.head(state));
-        map.putAll(status.document(call, router, state));
+        map.putAll(status.document(call, state));
         map.put("buckets", RingDocuments.runs(state));
         return map;
     }
@@ -216,8 +215,9 @@ final class RingResources {
     private Answer preview(Call call) {
         VirtualHost vhost = call.visibleVhost();
         router(call, vhost);
-        return Answer.of(RingDocuments.change(
-                Rings.plan(vhost, call.at("exchange"), weights(call.json())).change(), new RingReachability(node)));
+        return Answer.of(status.change(
+                call,
+                Rings.plan(vhost, call.at("exchange"), weights(call.json())).change()));
     }
 
     private Answer setWeights(Call call) {
@@ -307,7 +307,7 @@ final class RingResources {
         if (call.awaitsAll()) {
             call.awaitAll();
         }
-        Map<String, @Nullable Object> document = RingDocuments.change(change, new RingReachability(node));
+        Map<String, @Nullable Object> document = status.change(call, change);
         document.putAll(RingAgreement.of(views.apply(call.withoutBody())));
         return Answer.of(document);
     }

@@ -8,13 +8,16 @@ import io.jumpmq.broker.exchange.HotKeys;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Json;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.metrics.ChiSquared;
 import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,9 +47,9 @@ final class RingStatus {
     }
 
     /** The destinations are in the order of {@link RingState#weights}. */
-    Map<String, @Nullable Object> document(Call call, ConsistentHashRouter router, RingState<RingMember> state) {
+    Map<String, @Nullable Object> document(Call call, RingState<RingMember> state) {
         Call plain = call.withoutQuery().withoutBody();
-        RingTraffic traffic = new RingTraffic(counts.apply(plain), state.epoch());
+        RingTraffic traffic = new RingTraffic(counts.apply(plain), state);
         List<RingMember> members = List.copyOf(state.weights().keySet());
         int[] weights =
                 state.weights().values().stream().mapToInt(Integer::intValue).toArray();
@@ -70,14 +73,32 @@ final class RingStatus {
         map.put("epoch", state.epoch());
         map.put("bucket_count", state.bucketCount());
         map.put("down_share", RingDocuments.share(downBuckets, state));
-        map.put("unanswered_nodes", traffic.unanswered());
         map.put("routed", routedInAll);
         map.put("unroutable", traffic.unroutable());
-        map.put("distinct_keys", traffic.keys().distinct());
         map.put("sampled_keys", sampledInAll);
         test(map, sampled, weights);
         map.put("destinations", destinations);
-        map.put("hot_keys", hotKeys(traffic, router, state));
+        map.putAll(keys(traffic, state));
+        return map;
+    }
+
+    /** A change, with what it does to the ring's traffic. */
+    Map<String, @Nullable Object> change(Call call, RingChange<RingMember> change) {
+        Call plain = call.withoutQuery().withoutBody();
+        RingState<RingMember> before = change.before();
+        Map<String, @Nullable Object> status = keys(new RingTraffic(counts.apply(plain), before), before);
+        RingForecast<RingMember> forecast = new RingForecast<>(
+                change, Json.node(Json.text(status)), member -> Documents.name(member.destination()));
+        Map<String, @Nullable Object> map = RingDocuments.change(change, new RingReachability(node));
+        map.putAll(forecast.document());
+        return map;
+    }
+
+    private static Map<String, @Nullable Object> keys(RingTraffic traffic, RingState<RingMember> state) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("unanswered_nodes", traffic.unanswered());
+        map.put("distinct_keys", traffic.keys().distinct());
+        map.put("hot_keys", hotKeys(traffic, state));
         return map;
     }
 
@@ -141,13 +162,13 @@ final class RingStatus {
         map.put("verdict", test == null ? "too few keys" : test.pValue() >= ALPHA ? "uniform" : "not uniform");
     }
 
-    private static List<Map<String, @Nullable Object>> hotKeys(
-            RingTraffic traffic, ConsistentHashRouter router, RingState<RingMember> state) {
+    private static List<Map<String, @Nullable Object>> hotKeys(RingTraffic traffic, RingState<RingMember> state) {
         List<Map<String, @Nullable Object>> all = new ArrayList<>();
         for (HotKeys.HotKey hot : traffic.hotKeys(HOT)) {
-            RingMember member = state.destinationOf(router.hash(hot.key()));
+            RingMember member = state.destinationOf(hot.hash());
             Map<String, @Nullable Object> map = new LinkedHashMap<>();
             map.put("key", new String(hot.key(), UTF_8));
+            map.put("hash", HexFormat.of().toHexDigits(hot.hash()));
             map.put("share", hot.share());
             if (member != null) {
                 map.putAll(RingDocuments.destination(member));

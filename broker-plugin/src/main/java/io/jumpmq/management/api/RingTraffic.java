@@ -27,19 +27,20 @@ final class RingTraffic {
     private long unroutable;
     private KeySample.Snapshot keys = KeySample.Snapshot.EMPTY;
 
-    /** Estimated messages by key, in hexadecimal: the shares of a busy node weigh more than those of an idle one. */
-    private final Map<String, Double> messagesByKey = new HashMap<>();
+    /** Estimated messages by the key's hash: the shares of a busy node weigh more than those of an idle one. */
+    private final Map<Long, Double> messagesByHash = new HashMap<>();
 
+    private final Map<Long, byte[]> keysByHash = new HashMap<>();
     private long messages;
 
-    /** Adds up the parts. Messages count only if they were routed in {@code epoch}. */
-    RingTraffic(List<ScatterGather.Part> parts, long epoch) {
+    /** Adds up the parts. Messages count only if they were routed in the epoch of {@code state}. */
+    RingTraffic(List<ScatterGather.Part> parts, RingState<RingMember> state) {
         for (ScatterGather.Part part : parts) {
             Object document = part.document();
             if (document == null) {
                 unanswered.add(part.from().member().name());
             } else {
-                add(Json.node(Json.text(document)), epoch);
+                add(Json.node(Json.text(document)), state);
             }
         }
     }
@@ -54,7 +55,11 @@ final class RingTraffic {
             messages += member.routed().total();
         }
         Map<String, Double> shares = new HashMap<>();
-        router.hotKeys().atLeast(0).forEach(hot -> shares.put(HEX.formatHex(hot.key()), hot.share()));
+        Map<String, Long> hashes = new HashMap<>();
+        for (HotKeys.HotKey hot : router.hotKeys().atLeast(0)) {
+            shares.putIfAbsent(HEX.formatHex(hot.key()), hot.share());
+            hashes.putIfAbsent(HEX.formatHex(hot.key()), hot.hash());
+        }
         KeySample.Snapshot keys = router.keys().snapshot();
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("epoch", state.epoch());
@@ -64,6 +69,7 @@ final class RingTraffic {
         map.put("sample", keys.hashes());
         map.put("messages", Math.max(messages, router.hotKeys().sampled()));
         map.put("key_shares", shares);
+        map.put("key_hashes", hashes);
         return map;
     }
 
@@ -71,8 +77,8 @@ final class RingTraffic {
         return Documents.kind(member.destination()) + ":" + Documents.name(member.destination());
     }
 
-    private void add(JsonNode part, long epoch) {
-        if (part.path("epoch").asLong() == epoch) {
+    private void add(JsonNode part, RingState<RingMember> state) {
+        if (part.path("epoch").asLong() == state.epoch()) {
             part.path("routed")
                     .properties()
                     .forEach(count ->
@@ -84,10 +90,14 @@ final class RingTraffic {
                 part.path("sample").valueStream().mapToLong(JsonNode::asLong).toArray()));
         long weight = part.path("messages").asLong();
         messages += weight;
-        part.path("key_shares")
-                .properties()
-                .forEach(share ->
-                        messagesByKey.merge(share.getKey(), share.getValue().asDouble() * weight, Double::sum));
+        for (Map.Entry<String, JsonNode> share : part.path("key_shares").properties()) {
+            byte[] key = HEX.parseHex(share.getKey());
+            long hash = part.path("key_hashes")
+                    .path(share.getKey())
+                    .asLong(state.algorithm().hash(key));
+            keysByHash.put(hash, key);
+            messagesByHash.merge(hash, share.getValue().asDouble() * weight, Double::sum);
+        }
     }
 
     /** The names of the nodes whose counts are missing. */
@@ -109,8 +119,9 @@ final class RingTraffic {
 
     /** The keys that make up at least this share of the messages, the hottest first. */
     List<HotKeys.HotKey> hotKeys(double share) {
-        return messagesByKey.entrySet().stream()
-                .map(key -> new HotKeys.HotKey(HEX.parseHex(key.getKey()), key.getValue() / messages))
+        return keysByHash.entrySet().stream()
+                .map(key -> new HotKeys.HotKey(
+                        key.getValue(), key.getKey(), messagesByHash.getOrDefault(key.getKey(), 0.0) / messages))
                 .filter(key -> key.share() >= share)
                 .sorted(Comparator.comparingDouble(HotKeys.HotKey::share).reversed())
                 .toList();

@@ -5,6 +5,7 @@ import { flowFigure } from "./flow-figure.js";
 import { count, percent, someOf } from "./format.js";
 import { downWarning } from "./outage.js";
 import { notice, table } from "./parts.js";
+import { forecast, withMessages } from "./ring-forecast.js";
 
 const ROWS = 100;
 const FLOW_COLUMNS = [
@@ -87,7 +88,8 @@ export class ChangePlan {
         this.#previewed = weights;
         this.#problem = problem;
         this.#current = true;
-        this.announcement.textContent = preview === null ? "" : `This change moves ${percent(preview.moved)} of the keys.`;
+        this.announcement.textContent =
+            preview === null ? "" : `This change moves ${percent(preview.moved)} of the keys${withMessages(preview)}.`;
         this.#draw();
         this.#changed();
     }
@@ -104,7 +106,7 @@ export class ChangePlan {
         const mayApply = preview !== null && this.#current && !this.#applying;
         patch(
             this.body,
-            h("div", { "data-key": "said" }, this.#said(), preview !== null && downWarning(preview)),
+            h("div", { "data-key": "said" }, this.#said(), preview !== null && [forecast(preview), downWarning(preview)]),
             h(
                 "div",
                 { class: "actions", "data-key": "actions" },
@@ -151,7 +153,7 @@ export class ChangePlan {
             const result = await this.#view.send("PUT", [...this.#path, "weights"], {
                 body: { weights: this.#previewed, if_epoch: this.#preview.before.epoch },
             });
-            notice(`Applied: ${percent(result.moved)} of the keys moved, epoch ${result.after.epoch}.`);
+            notice(`Applied: ${percent(result.moved)} of the keys moved${withMessages(result)}, epoch ${result.after.epoch}.`);
         } catch (error) {
             notice(
                 error.status === 412

@@ -6,6 +6,7 @@ import { downWarning, incomplete, ringBanners, ringsBanner } from "./outage.js";
 import { attempt, badge, card, confirm, facts, notice, table } from "./parts.js";
 import { ringReplicaBanner, ringReplicasCard } from "./replicas.js";
 import { keyOf, ringFigure, Tones } from "./ring-figure.js";
+import { forecast, withMessages } from "./ring-forecast.js";
 import { KeyTester, ringLocation } from "./ring-keys.js";
 import { ChangePlan } from "./ring-plan.js";
 import { WeightEditor } from "./ring-weights.js";
@@ -84,13 +85,14 @@ async function revert(view, path, change) {
                     " of the keys move back to their previous destinations. This change and all later ones are undone.",
                 ),
                 h("p", null, told(preview.destinations.filter(d => d.weight_before !== d.weight_after))),
+                forecast(preview),
                 downWarning(preview),
             ],
             button: "Revert",
         });
         if (sure) {
             const result = await view.send("POST", way, { query: { if_epoch: preview.before.epoch } });
-            notice(`Reverted: ${percent(result.moved)} of the keys moved, epoch ${result.after.epoch}.`);
+            notice(`Reverted: ${percent(result.moved)} of the keys moved${withMessages(result)}, epoch ${result.after.epoch}.`);
             await view.refresh();
         }
     });
@@ -238,7 +240,7 @@ export function ringPage(view) {
                 caption: "Hot keys",
                 columns: hotColumns,
                 rows: ring.hot_keys,
-                key: key => key.key,
+                key: key => key.hash,
                 empty: "No key has a large share of the messages.",
             }),
         );

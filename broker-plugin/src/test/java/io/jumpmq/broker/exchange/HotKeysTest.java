@@ -11,7 +11,7 @@ class HotKeysTest {
         HotKeys keys = new HotKeys();
         for (int i = 0; i < 60_000; i++) {
             boolean isHot = i >= 30_000 && i % 25 == 0;
-            keys.see((isHot ? "hot" : "key-" + i).getBytes(UTF_8));
+            keys.see((isHot ? "hot" : "key-" + i).getBytes(UTF_8), 0);
         }
         assertThat(keys.atLeast(0)).singleElement().satisfies(hot -> {
             assertThat(new String(hot.key(), UTF_8)).isEqualTo("hot");

@@ -9,8 +9,6 @@ import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Traffic;
 import io.jumpmq.ring.hash.ElasticHash;
 import io.jumpmq.ring.hash.HashAlgorithm;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
@@ -64,10 +62,7 @@ public final class KeySpread {
         vote(bucket, nowMillis);
         if (sample.wants()) {
             byte[] bytes = KeySource.bytes(hasKey ? key : "");
-            sample.see(ByteBuffer.allocate(Character.BYTES + bytes.length)
-                    .putChar((char) bucket)
-                    .put(bytes)
-                    .array());
+            sample.see(bytes, bucket);
         }
         return bucket;
     }
@@ -76,9 +71,8 @@ public final class KeySpread {
     List<HotKey> hotKeys(Traffic traffic) {
         return sample.atLeast(HOT_SHARE).stream()
                 .map(hot -> {
-                    int bucket = ByteBuffer.wrap(hot.key()).getChar();
-                    byte[] key = Arrays.copyOfRange(hot.key(), Character.BYTES, hot.key().length);
-                    return new HotKey(key, bucket, Math.min(hot.share(), traffic.share(bucket)));
+                    int bucket = (int) hot.hash();
+                    return new HotKey(hot.key(), bucket, Math.min(hot.share(), traffic.share(bucket)));
                 })
                 .filter(hot -> hot.share() >= HOT_SHARE)
                 .sorted(Comparator.comparingDouble(HotKey::share).reversed())

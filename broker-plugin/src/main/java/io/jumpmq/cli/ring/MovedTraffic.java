@@ -1,0 +1,60 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import java.util.Map;
+import java.util.OptionalDouble;
+
+/** What a preview says about messages, as text and as fields for JSON. */
+final class MovedTraffic {
+    /** For a ring file, which has no traffic. */
+    static final MovedTraffic UNKNOWN = of(MissingNode.getInstance());
+
+    private static final int MAX_KEYS = 10;
+
+    private final JsonNode preview;
+
+    private MovedTraffic(JsonNode preview) {
+        this.preview = preview;
+    }
+
+    static MovedTraffic of(JsonNode preview) {
+        return new MovedTraffic(preview);
+    }
+
+    /** The share of the messages whose keys move; empty if there has been no traffic. */
+    OptionalDouble share() {
+        JsonNode share = preview.path("moved_message_share");
+        return share.isNumber() ? OptionalDouble.of(share.asDouble()) : OptionalDouble.empty();
+    }
+
+    /** A line with both shares, and one for each hot key that moves. */
+    String text(double keyShare) {
+        StringBuilder text = new StringBuilder(RingReport.percent(keyShare) + " of all keys move");
+        share().ifPresent(share -> text.append(", with about " + RingReport.percent(share) + " of the messages"));
+        text.append('\n');
+        JsonNode keys = preview.path("moved_hot_keys");
+        keys.valueStream().limit(MAX_KEYS).map(MovedTraffic::line).forEach(text::append);
+        if (keys.size() > MAX_KEYS) {
+            text.append("and " + (keys.size() - MAX_KEYS) + " more (--format json lists all)\n");
+        }
+        for (JsonNode node : preview.path("unanswered_nodes")) {
+            text.append("node " + name(node) + " has not answered: its messages are not counted\n");
+        }
+        return text.toString();
+    }
+
+    private static String line(JsonNode key) {
+        return "hot key " + name(key.path("key")) + " ("
+                + RingReport.percent(key.path("share").asDouble()) + " of the messages) moves from "
+                + name(key.path("from")) + " to " + name(key.path("to")) + "\n";
+    }
+
+    private static String name(JsonNode name) {
+        return RingReport.printable(name.asText(RingReport.NO_DESTINATION));
+    }
+
+    void addTo(Map<String, Object> json) {
+        preview.properties().forEach(field -> json.put(field.getKey(), field.getValue()));
+    }
+}
