@@ -2,8 +2,10 @@ package io.jumpmq.cli.uniformity;
 
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.metrics.ChiSquared;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.IntStream;
 
 /**
  * Do keys spread over destinations as their shares say? Pearson's chi-squared test over distinct keys: the same key
@@ -42,7 +44,21 @@ public record Uniformity(
     }
 
     /** Where keys went, and how many of them should have. */
-    record Destination(String name, long observed, double expected) {}
+    record Destination(String name, long observed, double expected) {
+        /** Divides the sum of the counts by the weights. */
+        static List<Destination> of(List<String> names, long[] counts, int[] weights) {
+            long total = Arrays.stream(counts).sum();
+            long buckets = Arrays.stream(weights).asLongStream().sum();
+            return IntStream.range(0, counts.length)
+                    .mapToObj(i -> new Destination(names.get(i), counts[i], (double) total * weights[i] / buckets))
+                    .toList();
+        }
+
+        /** What it got, as a multiple of its share. */
+        double load() {
+            return observed / expected;
+        }
+    }
 
     /**
      * Tests counts against weights.
@@ -71,14 +87,10 @@ public record Uniformity(
                     "too few " + unit + ": " + keys + (unit == Unit.KEYS ? " distinct" : "") + "; this test needs "
                             + needed + ", so that every destination expects " + (int) ChiSquared.MIN_EXPECTED);
         }
-        Destination[] destinations = new Destination[counts.length];
-        for (int i = 0; i < counts.length; i++) {
-            destinations[i] = new Destination(names.get(i), counts[i], (double) keys * weights[i] / buckets);
-        }
         ChiSquared test = ChiSquared.of(counts, weights);
         return new Uniformity(
                 unit,
-                List.of(destinations),
+                Destination.of(names, counts, weights),
                 keys,
                 repeated,
                 test.statistic(),

@@ -2,6 +2,7 @@ package io.jumpmq.cli.uniformity;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.exchange.HotKeys;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -35,14 +37,17 @@ import picocli.CommandLine.Option;
             "Tests whether keys spread over destinations in proportion to their weights.",
             "Runs a chi-squared test over the distinct keys, and reports the p-value, the effect size and a verdict.",
             "The keys come from a file, or, with --exchange, from messages in the queues of a running broker.",
-            "Exits with 0 if the distribution is uniform, 1 if it is not, 2 for invalid input or too few keys, and 3 if"
-                    + " the broker is unreachable or refuses a request, for example because a queue's node is down."
+            "Exits with 0 if the checks pass, 1 if the distribution is not uniform or exceeds --max-load, 2 for invalid"
+                    + " input or too few keys, and 3 if the broker is unreachable or refuses a request, for example"
+                    + " because a queue's node is down."
         },
         mixinStandardHelpOptions = true)
 public final class UniformityCommand implements Callable<Integer> {
     private static final String STANDARD_INPUT = "-";
     private static final double DEFAULT_ALPHA = 0.001;
     private static final int MAX_DESTINATIONS = 1_000_000;
+    private static final double HOT_SHARE = 0.01;
+    private static final int MAX_HOT_KEYS = 10;
     private static final int PROGRESS_EVERY = 1 << 18;
     private static final long PROGRESS_NANOS = 1_000_000_000;
 
@@ -73,6 +78,17 @@ public final class UniformityCommand implements Callable<Integer> {
     private boolean hex;
 
     @Option(
+            names = "--by-message",
+            description = "Count each line of --keys as a message, and list the hot keys. Skips the chi-squared test.")
+    private boolean byMessage;
+
+    @Option(
+            names = "--max-load",
+            paramLabel = "RATIO",
+            description = "Fail if a destination gets more than this multiple of its share, such as 1.25.")
+    private @Nullable Double maxLoad;
+
+    @Option(
             names = "--alpha",
             paramLabel = "LEVEL",
             description =
@@ -100,23 +116,30 @@ public final class UniformityCommand implements Callable<Integer> {
         if (!(alpha > 0 && alpha < 1)) {
             throw new UsageException("--alpha must be between 0 and 1, not " + alpha);
         }
+        if (maxLoad != null && !(maxLoad >= 1 && Double.isFinite(maxLoad))) {
+            throw new UsageException("--max-load must be a ratio of at least 1, such as 1.25, not " + maxLoad);
+        }
         requireFolder(junit);
         requireFolder(svg);
         if (live.isWanted()) {
-            if (keys != null || weights != null || buckets != null || file != null || algorithm != null) {
+            if (keys != null || weights != null || buckets != null || file != null || algorithm != null || byMessage) {
                 throw new UsageException(
                         "--exchange tests a running broker and cannot be combined with the options for a key file");
             }
             Uniformity result = live.run(console, alpha);
-            return result == null ? ExitCodes.OK : report(result);
+            return result == null ? ExitCodes.OK : report(Outcome.of(result, maxLoad));
         }
         if (keys == null) {
             throw new UsageException("no keys given; use --keys FILE, or --exchange NAME for a running broker");
         }
-        return report(count(target()));
+        Target target = target();
+        if (target.owners.length == 0) {
+            throw new UsageException("an empty ring routes no key");
+        }
+        return report(byMessage ? countMessages(target) : countKeys(target));
     }
 
-    private int report(Uniformity result) {
+    private int report(Outcome result) {
         console.print(format == Format.json ? UniformityReport.json(result) : UniformityReport.text(result));
         if (junit != null) {
             write(junit, UniformityReport.junit(result));
@@ -124,12 +147,16 @@ public final class UniformityCommand implements Callable<Integer> {
         if (svg != null) {
             write(svg, UniformityReport.svg(result));
         }
-        return result.isUniform() ? ExitCodes.OK : ExitCodes.NO;
+        return result.passed() ? ExitCodes.OK : ExitCodes.NO;
     }
 
     /** Who owns which buckets: {@code owners[bucket]} is an index into names and weights. */
     @SuppressWarnings("ArrayRecordComponent") // Private, and never compared.
-    private record Target(HashAlgorithm algorithm, List<String> names, int[] weights, int[] owners) {}
+    private record Target(HashAlgorithm algorithm, List<String> names, int[] weights, int[] owners) {
+        int ownerOf(long hash) {
+            return owners[algorithm.bucket(hash, owners.length)];
+        }
+    }
 
     private Target target() {
         int given = (weights == null ? 0 : 1) + (buckets == null ? 0 : 1) + (file == null ? 0 : 1);
@@ -198,30 +225,60 @@ public final class UniformityCommand implements Callable<Integer> {
         return parsed;
     }
 
-    private Uniformity count(Target target) {
+    private Outcome countKeys(Target target) {
         long[] counts = new long[target.names.size()];
         DistinctKeys distinct = new DistinctKeys();
+        long all = forEachKey((bytes, offset, length) -> {
+            if (distinct.add(bytes, offset, length)) {
+                counts[target.ownerOf(target.algorithm.hash(bytes, offset, length))]++;
+            }
+        });
+        long repeated = all - distinct.size();
+        if (maxLoad != null && repeated > 0) {
+            console.complain("note: --max-load counts each key once; add --by-message to count its repeats");
+        }
+        return Outcome.of(Uniformity.of(target.names, counts, target.weights, repeated, alpha), maxLoad);
+    }
+
+    private Outcome countMessages(Target target) {
+        long[] counts = new long[target.names.size()];
+        HotKeys frequent = new HotKeys(Integer.MAX_VALUE);
+        forEachKey((bytes, offset, length) -> {
+            long hash = target.algorithm.hash(bytes, offset, length);
+            counts[target.ownerOf(hash)]++;
+            frequent.see(Arrays.copyOfRange(bytes, offset, offset + length), hash);
+        });
+        List<Outcome.HotKey> hotKeys = frequent.atLeast(HOT_SHARE).stream()
+                .limit(MAX_HOT_KEYS)
+                .map(hot -> new Outcome.HotKey(
+                        hex ? HexFormat.of().formatHex(hot.key()) : new String(hot.key(), UTF_8),
+                        hot.share(),
+                        target.names.get(target.ownerOf(hot.hash()))))
+                .toList();
+        return new Outcome(
+                Uniformity.Unit.MESSAGES,
+                Uniformity.Destination.of(target.names, counts, target.weights),
+                null,
+                hotKeys,
+                maxLoad);
+    }
+
+    /** Returns how many keys the input has, including repeats. */
+    private long forEachKey(Keys.Taker taker) {
         long[] all = new long[1];
         Progress progress = new Progress();
         Keys.Taker counter = (bytes, offset, length) -> {
-            if (distinct.add(bytes, offset, length)) {
-                int bucket =
-                        target.algorithm.bucket(target.algorithm.hash(bytes, offset, length), target.owners.length);
-                counts[target.owners[bucket]]++;
-            }
+            taker.take(bytes, offset, length);
             if (++all[0] % PROGRESS_EVERY == 0) {
                 progress.report(all[0]);
             }
         };
-        if (target.owners.length == 0) {
-            throw new UsageException("an empty ring routes no key");
-        }
         read(hex ? Keys.decodingHex(counter) : counter);
         progress.end();
         if (all[0] == 0) {
             throw new UsageException("the input contains no keys");
         }
-        return Uniformity.of(target.names, counts, target.weights, all[0] - distinct.size(), alpha);
+        return all[0];
     }
 
     private void read(Keys.Taker taker) {

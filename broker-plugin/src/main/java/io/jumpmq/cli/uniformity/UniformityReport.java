@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Collectors;
 import javax.xml.stream.XMLOutputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
@@ -18,7 +19,7 @@ final class UniformityReport {
 
     private UniformityReport() {}
 
-    static String text(Uniformity result) {
+    static String text(Outcome result) {
         StringBuilder text = new StringBuilder();
         int width = RingReport.nameWidth(
                 result.destinations().stream().map(Uniformity.Destination::name).toList());
@@ -31,67 +32,75 @@ final class UniformityReport {
                             "  %10d  %12.1f  %+6.2f%%  %s%n",
                             destination.observed(),
                             destination.expected(),
-                            100 * (destination.observed() / destination.expected() - 1),
+                            100 * (destination.load() - 1),
                             RingReport.bar(destination.observed() / max)));
         }
         if (result.destinations().size() > rows) {
             text.append("and ").append(result.destinations().size() - rows).append(" more (--format json lists all)\n");
         }
-        text.append(
-                result.unit() == Uniformity.Unit.KEYS
-                        ? format("%nkeys          %,d distinct", result.keys())
-                        : format("%nmessages      %,d, whose keys may repeat", result.keys()));
-        text.append(result.repeated() == 0 ? "\n" : format(", %,d repeated and not counted%n", result.repeated()));
-        text.append(
-                format("chi-squared   %.2f on %d degrees of freedom%n", result.statistic(), result.degreesOfFreedom()));
-        text.append(format("p-value       %s%n", pValue(result.pValue())));
-        text.append(format("Cramér's V    %.5f%n", result.cramersV()));
-        text.append(format("max/mean      %.4f%n", result.maxToMean()));
-        return text.append("verdict       ")
-                .append(verdict(result))
-                .append('\n')
-                .toString();
+        Uniformity test = result.test();
+        text.append(test == null ? format("%nmessages      %,d%n", result.total()) : statistics(test));
+        text.append(format("max/mean      %.4f%n", result.busiest().load()));
+        for (Outcome.HotKey hot : result.hotKeys()) {
+            text.append(format(
+                    "hot key       %s: %.1f%% of all messages, to %s%n",
+                    RingReport.padded(hot.key(), 0), 100 * hot.share(), RingReport.padded(hot.destination(), 0)));
+        }
+        result.checks().forEach(check -> text.append("verdict       " + check.verdict() + "\n"));
+        return text.toString();
     }
 
-    static String json(Uniformity result) {
+    private static String statistics(Uniformity test) {
+        String counted = test.unit() == Uniformity.Unit.KEYS
+                ? format("%nkeys          %,d distinct", test.keys())
+                : format("%nmessages      %,d, whose keys may repeat", test.keys());
+        return counted
+                + (test.repeated() == 0 ? "\n" : format(", %,d repeated and not counted%n", test.repeated()))
+                + format("chi-squared   %.2f on %d degrees of freedom%n", test.statistic(), test.degreesOfFreedom())
+                + format("p-value       %s%n", pValue(test.pValue()))
+                + format("Cramér's V    %.5f%n", test.cramersV());
+    }
+
+    static String json(Outcome result) {
         Map<String, Object> json = new LinkedHashMap<>();
-        json.put("uniform", result.isUniform());
-        json.put("alpha", result.alpha());
+        json.put("passed", result.passed());
         json.put("counted", result.unit().toString());
-        json.put("keys", result.keys());
-        json.put("repeated", result.repeated());
-        json.put("chi_squared", result.statistic());
-        json.put("degrees_of_freedom", result.degreesOfFreedom());
-        json.put("p_value", result.pValue());
-        json.put("cramers_v", result.cramersV());
-        json.put("max_to_mean", result.maxToMean());
+        Uniformity test = result.test();
+        if (test == null) {
+            json.put("messages", result.total());
+            json.put("hot_keys", result.hotKeys());
+        } else {
+            json.put("uniform", test.isUniform());
+            json.put("alpha", test.alpha());
+            json.put("keys", test.keys());
+            json.put("repeated", test.repeated());
+            json.put("chi_squared", test.statistic());
+            json.put("degrees_of_freedom", test.degreesOfFreedom());
+            json.put("p_value", test.pValue());
+            json.put("cramers_v", test.cramersV());
+        }
+        json.put("busiest", result.busiest().name());
+        json.put("max_to_mean", result.busiest().load());
+        json.put("max_load", result.maxLoad());
         json.put("destinations", result.destinations());
         return Json.pretty(json);
     }
 
-    /** One suite with one test, as CI servers read it. */
-    static String junit(Uniformity result) {
+    /** One suite with a test for each check, as CI servers read it. */
+    static String junit(Outcome result) {
         StringWriter text = new StringWriter();
         try {
             XMLStreamWriter xml = XMLOutputFactory.newDefaultFactory().createXMLStreamWriter(text);
             xml.writeStartDocument("UTF-8", "1.0");
             xml.writeStartElement("testsuite");
             xml.writeAttribute("name", "jumpmq uniformity");
-            xml.writeAttribute("tests", "1");
-            xml.writeAttribute("failures", result.isUniform() ? "0" : "1");
-            xml.writeStartElement("testcase");
-            xml.writeAttribute("classname", "jumpmq.uniformity");
-            xml.writeAttribute("name", "keys spread as the weights say");
-            if (!result.isUniform()) {
-                xml.writeStartElement("failure");
-                xml.writeAttribute("message", verdict(result));
-                xml.writeCharacters(text(result));
-                xml.writeEndElement();
+            List<Outcome.Check> checks = result.checks();
+            long failures = checks.stream().filter(check -> !check.passed()).count();
+            xml.writeAttribute("tests", Integer.toString(checks.size()));
+            xml.writeAttribute("failures", Long.toString(failures));
+            for (Outcome.Check check : checks) {
+                testCase(xml, check, legalInXml(text(result)));
             }
-            xml.writeStartElement("system-out");
-            xml.writeCharacters(text(result));
-            xml.writeEndElement();
-            xml.writeEndElement();
             xml.writeEndElement();
             xml.writeEndDocument();
             xml.close();
@@ -101,8 +110,24 @@ final class UniformityReport {
         return text + "\n";
     }
 
+    private static void testCase(XMLStreamWriter xml, Outcome.Check check, String output) throws XMLStreamException {
+        xml.writeStartElement("testcase");
+        xml.writeAttribute("classname", "jumpmq.uniformity");
+        xml.writeAttribute("name", check.name());
+        if (!check.passed()) {
+            xml.writeStartElement("failure");
+            xml.writeAttribute("message", legalInXml(check.verdict()));
+            xml.writeCharacters(output);
+            xml.writeEndElement();
+        }
+        xml.writeStartElement("system-out");
+        xml.writeCharacters(output);
+        xml.writeEndElement();
+        xml.writeEndElement();
+    }
+
     /** A bar for each destination, a mark where it should end; readable on light and on dark. */
-    static String svg(Uniformity result) {
+    static String svg(Outcome result) {
         int rowHeight = 22;
         int left = 180;
         int bars = 520;
@@ -119,15 +144,8 @@ final class UniformityReport {
                 + "@media(prefers-color-scheme:dark){svg{background:#14181d}text{fill:#e4e7eb}.bar{fill:#5aa2e0}"
                 + ".off{fill:#f0883e}.expected{stroke:#e4e7eb}.small{fill:#9aa5b1}}</style>");
         lines.add(format("<text x=\"16\" y=\"26\" font-weight=\"600\">%s</text>", escaped(verdict(result))));
-        lines.add(format(
-                "<text x=\"16\" y=\"46\" class=\"small\">%,d %s · chi-squared %.2f on %d · p = %s · V = %.5f · max/mean %.4f · mark: expected</text>",
-                result.keys(),
-                result.unit(),
-                result.statistic(),
-                result.degreesOfFreedom(),
-                pValue(result.pValue()),
-                result.cramersV(),
-                result.maxToMean()));
+        lines.add(format("<text x=\"16\" y=\"46\" class=\"small\">%s</text>", escaped(caption(result))));
+        boolean isUneven = result.test() != null && !result.test().isUniform();
         for (int i = 0; i < destinations.size(); i++) {
             Uniformity.Destination destination = destinations.get(i);
             int y = top + i * rowHeight;
@@ -136,10 +154,10 @@ final class UniformityReport {
                     Math.abs(destination.observed() - destination.expected()) / Math.sqrt(destination.expected());
             lines.add(format(
                     "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>",
-                    left - 8, y + 14, escaped(destination.name())));
+                    left - 8, y + 14, escaped(RingReport.padded(destination.name(), 0))));
             lines.add(format(
                     "<rect class=\"%s\" x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" rx=\"2\"/>",
-                    !result.isUniform() && deviation > 4 ? "off" : "bar",
+                    (isUneven && deviation > 4) || result.isOverloaded(destination) ? "off" : "bar",
                     left,
                     y + 2,
                     bars * destination.observed() / max,
@@ -147,18 +165,20 @@ final class UniformityReport {
             lines.add(format(
                     "<line class=\"expected\" x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\"/>",
                     end, end, y, y + rowHeight - 2));
+            if (result.maxLoad() != null && result.maxLoad() * destination.expected() <= max) {
+                lines.add(format(
+                        "<path class=\"expected\" stroke-dasharray=\"2\" d=\"M%.1f %dv%d\"/>",
+                        left + (end - left) * result.maxLoad(), y, rowHeight - 2));
+            }
             lines.add(format(
                     "<text x=\"%d\" y=\"%d\" class=\"small\">%,d (%+.2f%%)</text>",
-                    left + bars + 12,
-                    y + 14,
-                    destination.observed(),
-                    100 * (destination.observed() / destination.expected() - 1)));
+                    left + bars + 12, y + 14, destination.observed(), 100 * (destination.load() - 1)));
         }
         lines.add("</svg>\n");
         return String.join("\n", lines);
     }
 
-    private static double longestBar(Uniformity result) {
+    private static double longestBar(Outcome result) {
         double longest = 0;
         for (Uniformity.Destination destination : result.destinations()) {
             longest = Math.max(longest, Math.max((double) destination.observed(), destination.expected()));
@@ -166,11 +186,25 @@ final class UniformityReport {
         return longest;
     }
 
-    private static String verdict(Uniformity result) {
-        String caveat = result.unit() == Uniformity.Unit.KEYS ? "" : "; repeated keys can cause this";
-        return result.isUniform()
-                ? format("uniform (p ≥ %s)", result.alpha())
-                : format("not uniform (p < %s)", result.alpha()) + caveat;
+    private static String verdict(Outcome result) {
+        return result.checks().stream().map(Outcome.Check::verdict).collect(Collectors.joining("; "));
+    }
+
+    private static String caption(Outcome result) {
+        List<String> parts = new ArrayList<>(List.of(format("%,d %s", result.total(), result.unit())));
+        Uniformity test = result.test();
+        if (test != null) {
+            parts.add(format(
+                    "chi-squared %.2f on %d · p = %s · V = %.5f",
+                    test.statistic(), test.degreesOfFreedom(), pValue(test.pValue()), test.cramersV()));
+        }
+        parts.add(format("max/mean %.4f", result.busiest().load()));
+        if (!result.hotKeys().isEmpty()) {
+            Outcome.HotKey hottest = result.hotKeys().get(0);
+            parts.add(format("hottest key %s: %.1f%%", RingReport.padded(hottest.key(), 0), 100 * hottest.share()));
+        }
+        parts.add(result.maxLoad() == null ? "mark: expected" : "mark: expected · dotted: limit");
+        return String.join(" · ", parts);
     }
 
     private static String pValue(double value) {
@@ -178,12 +212,16 @@ final class UniformityReport {
     }
 
     private static String escaped(String text) {
-        String cut = text.length() <= 60 ? text : text.substring(0, 59) + "…";
-        return cut.replace("&", "&amp;")
+        return legalInXml(text)
+                .replace("&", "&amp;")
                 .replace("<", "&lt;")
                 .replace(">", "&gt;")
-                .replace("\"", "&quot;")
-                .replaceAll("\\p{Cntrl}", "�");
+                .replace("\"", "&quot;");
+    }
+
+    /** Names have lost their control characters already; XML also forbids two noncharacters and half a surrogate pair. */
+    private static String legalInXml(String text) {
+        return text.replaceAll("[\\x{FFFE}\\x{FFFF}\\p{Cs}]", "�");
     }
 
     @SuppressWarnings("AnnotateFormatMethod") // Private, and every caller's format is a literal.
