@@ -20,14 +20,16 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>A member is overloaded if its level exceeds {@value #START_LEVEL}, and is three standard errors above
- *       {@value #STOP_LEVEL}.
+ *       {@value #FIRST_START_LEVEL}. Above 1 suffices once it has given or taken buckets, so that moves by an early,
+ *       rough estimate are corrected soon.
  *   <li>The busiest of these gives away the bucket that most lowers the higher of its own and the taker's level.
  *   <li>It stops at {@value #STOP_LEVEL}, or when no move helps. One call moves at most 1 % of the buckets, or {@value
  *       #MIN_BUDGET} if that is more.
  * </ol>
  */
 public final class Balancer {
-    private static final double START_LEVEL = 1.07;
+    private static final double START_LEVEL = 1.05;
+    private static final double FIRST_START_LEVEL = 1.04;
     private static final double STOP_LEVEL = 1.02;
     private static final double STANDARD_ERRORS = 3;
     private static final int MIN_BUDGET = 8;
@@ -55,6 +57,9 @@ public final class Balancer {
         double variance;
         double target;
 
+        /** Whether it has given or taken buckets. */
+        boolean hasMoves;
+
         Member(Assignment.Member member) {
             this.id = member.id();
             this.weight = member.weight();
@@ -69,7 +74,8 @@ public final class Balancer {
         }
 
         boolean isOverloaded() {
-            return level() > START_LEVEL && levelWith(-STANDARD_ERRORS * Math.sqrt(variance)) > STOP_LEVEL;
+            double atLeast = levelWith(-STANDARD_ERRORS * Math.sqrt(variance));
+            return level() > START_LEVEL && atLeast > (hasMoves ? 1 : FIRST_START_LEVEL);
         }
     }
 
@@ -84,6 +90,11 @@ public final class Balancer {
             if (owner != null) {
                 owner.load += traffic.share(bucket);
                 owner.variance += Math.pow(traffic.error(bucket), 2);
+            }
+            Member home = members.get(assignment.homeOf(bucket));
+            if (home != null && owner != null && home != owner) {
+                home.hasMoves = true;
+                owner.hasMoves = true;
             }
         }
         double loadPerWeight = members.values().stream()

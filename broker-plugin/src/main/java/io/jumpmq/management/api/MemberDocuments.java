@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
+import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.ring.Assignment;
 import java.util.LinkedHashMap;
@@ -27,16 +28,18 @@ final class MemberDocuments {
         ElasticSettings settings = Objects.requireNonNull(queue.settings().elastic());
         ElasticFigures figures = now.figures();
         List<ElasticSnapshot.Bucket> waiting = now.waiting();
+        Map<String, Double> targets = now.targetLoads();
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("vhost", queue.vhost());
         map.put("queue", queue.name());
         map.put("node", node);
         map.put("hash_on", hashedOn(settings));
         map.put("bucket_count", settings.buckets());
+        map.put("balance", now.load().balance().text());
         map.put(
                 "members",
                 now.members().stream()
-                        .map(member -> member(member, settings.buckets()))
+                        .map(member -> member(member, now, targets))
                         .toList());
         map.put("weights", queue.memberWeights());
         map.put("buckets_moved", figures.bucketsMoved());
@@ -50,6 +53,11 @@ final class MemberDocuments {
         map.put(
                 "longest_lines",
                 now.longest(LONGEST_LINES).stream().map(MemberDocuments::bucket).toList());
+        map.put(
+                "hot_keys",
+                now.load().hotKeys().stream()
+                        .map(hot -> hotKey(hot, now, targets))
+                        .toList());
         map.put("messages_without_key", figures.withoutKey());
         map.put("skewed", figures.crowdedBucket() >= 0);
         return map;
@@ -62,7 +70,8 @@ final class MemberDocuments {
         return settings.hashProperty() == null ? "routing key" : "property " + settings.hashProperty();
     }
 
-    private static Map<String, @Nullable Object> member(ElasticSnapshot.Member member, int buckets) {
+    private static Map<String, @Nullable Object> member(
+            ElasticSnapshot.Member member, ElasticSnapshot now, Map<String, Double> targets) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("id", member.id());
         map.put("named", member.named());
@@ -70,10 +79,40 @@ final class MemberDocuments {
         map.put("weight", member.weight());
         map.put("consumer_tags", member.consumerTags());
         map.put("buckets", member.buckets());
-        map.put("share", (double) member.buckets() / buckets);
+        map.put("share", (double) member.buckets() / now.buckets().size());
+        map.put("load", loadOf(member.id(), now.load().byMember()));
+        map.put("target_load", targets.getOrDefault(member.id(), 0.0));
         map.put("messages_ready", member.ready());
         map.put("messages_unacknowledged", member.unsettled());
         map.put("oldest_milliseconds", member.ready() == 0 ? null : member.oldestMillis());
+        return map;
+    }
+
+    /** Null until a message was counted. */
+    private static @Nullable Double loadOf(String id, Map<String, Double> loads) {
+        return loads.isEmpty() ? null : loads.getOrDefault(id, 0.0);
+    }
+
+    private static Map<String, @Nullable Object> hotKey(HotKey hot, ElasticSnapshot now, Map<String, Double> targets) {
+        String owner = now.buckets().get(hot.bucket()).owner();
+        Map<String, @Nullable Object> map = key(hot);
+        map.put("owner", owner);
+        map.put("exceeds_share", hot.share() > targets.getOrDefault(owner, 1.0 / targets.size()));
+        return map;
+    }
+
+    private static Map<String, @Nullable Object> movedKey(HotKey hot, Assignment before, Assignment after) {
+        Map<String, @Nullable Object> map = key(hot);
+        map.put("from", before.ownerOf(hot.bucket()));
+        map.put("to", after.ownerOf(hot.bucket()));
+        return map;
+    }
+
+    private static Map<String, @Nullable Object> key(HotKey hot) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("key", new String(hot.key(), UTF_8));
+        map.put("share", hot.share());
+        map.put("bucket", hot.bucket());
         return map;
     }
 
@@ -100,13 +139,20 @@ final class MemberDocuments {
         Assignment before = now.assignment();
         Assignment after = preview.after();
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("balance", now.load().balance().text());
         map.put("moved", (double) preview.bucketsMoved() / before.bucketCount());
         map.put("buckets_moved", preview.bucketsMoved());
         map.put("messages_moved", preview.messagesMoved());
+        map.put("moved_message_share", now.load().traffic().isEmpty() ? null : preview.loadMoved());
+        map.put(
+                "moved_hot_keys",
+                preview.hotKeys().stream()
+                        .map(hot -> movedKey(hot, before, after))
+                        .toList());
         map.put(
                 "members",
                 Stream.concat(before.members().stream(), after.members().stream())
-                        .filter(Assignment.Member::present)
+                        .filter(member -> member.present() && now.load().hasOwners())
                         .map(Assignment.Member::id)
                         .distinct()
                         .map(id -> comparison(id, before, after))

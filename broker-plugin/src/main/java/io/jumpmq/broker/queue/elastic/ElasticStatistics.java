@@ -88,14 +88,26 @@ public final class ElasticStatistics {
         Traffic traffic = ready.meter.traffic();
         Map<String, Double> byMember = ready.buckets.isFree()
                 ? sharesOfDeliveries(ready.members.present())
-                : ElasticLoad.byOwner(roster.assignment(), traffic);
+                : sharesOfArrivals(roster.assignment(), traffic);
         return new ElasticLoad(roster.balance(), traffic, byMember, ready.keys.hotKeys(traffic));
     }
 
+    private static Map<String, Double> sharesOfArrivals(Assignment assignment, Traffic traffic) {
+        Map<String, Double> loads = new HashMap<>();
+        for (int bucket = 0; bucket < assignment.bucketCount(); bucket++) {
+            String owner = assignment.ownerOf(bucket);
+            if (owner != null && traffic.share(bucket) > 0) {
+                loads.merge(owner, traffic.share(bucket), Double::sum);
+            }
+        }
+        return loads;
+    }
+
     private static Map<String, Double> sharesOfDeliveries(List<ElasticMember> members) {
-        double total = Math.max(
-                1, members.stream().mapToDouble(member -> member.delivered).sum());
-        return members.stream().collect(Collectors.toMap(member -> member.id, member -> member.delivered / total));
+        double total = members.stream().mapToDouble(member -> member.delivered).sum();
+        return members.stream()
+                .filter(member -> member.delivered > 0)
+                .collect(Collectors.toMap(member -> member.id, member -> member.delivered / total));
     }
 
     private static ElasticSnapshot.Member describe(

@@ -6,6 +6,7 @@ import io.jumpmq.ring.hash.ElasticHash;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +81,20 @@ public record ElasticSnapshot(
     /** The bucket of a key that is a routing key or a text. */
     public Bucket locate(byte[] key) {
         return buckets.get(ElasticHash.bucket(key, buckets.size()));
+    }
+
+    /** Each present member's fair share of the messages: by weight, or equal if buckets have no owners. */
+    public Map<String, Double> targetLoads() {
+        Map<String, Double> targets = new HashMap<>();
+        for (Member member : members) {
+            if (member.state != State.ABSENT || member.buckets > 0) {
+                targets.put(member.id, load.hasOwners() ? member.weight : 1.0);
+            }
+        }
+        double total =
+                targets.values().stream().mapToDouble(Double::doubleValue).sum();
+        targets.replaceAll((id, weight) -> weight / total);
+        return targets;
     }
 
     /** The buckets that wait for a hand-over, the longest wait first. */
