@@ -254,6 +254,18 @@
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                     <exclude>module-info.class</exclude>
+                    <!-- Parts of libraries that no code path reaches, as TrimmedJarIT checks. -->
+                    <exclude>%regex[com/dynatrace/hash4j/(distinctcount|similarity|util)/.*]</exclude>
+                    <exclude>%regex[com/nimbusds/(jose/jwk/(gen|source)|jwt/proc)/.*]</exclude>
+                    <exclude>%regex[io/micrometer/core/(aop|ipc|util|instrument/(dropwizard|logging|step))/.*]</exclude>
+                    <exclude>%regex[io/micrometer/core/instrument/binder/(?!jvm|system)[^/]+/.*]</exclude>
+                    <exclude>%regex[io/netty/channel/(group|local|oio|pool|socket/oio)/.*]</exclude>
+                    <exclude>%regex[io/netty/handler/(ipfilter|pcap|stream|traffic|codec/(compression|marshalling|protobuf|serialization))/.*]</exclude>
+                    <exclude>%regex[io/prometheus/metrics/core/metrics/.*]</exclude>
+                    <exclude>%regex[io/smallrye/common/function/.*]</exclude>
+                    <exclude>%regex[io/undertow/(.+/(accesslog|ajp|mod_cluster)|client/http|security/(handlers|impl)|websockets/client)/.*]</exclude>
+                    <exclude>%regex[org/jctools/(maps/|.+/(unpadded/|Mpmc|Sp[ms]c)|queues/(Base|Mpsc)).*]</exclude>
+                    <exclude>%regex[org/(roaringbitmap/art|wildfly/common/iteration|xnio/streams)/.*]</exclude>
                   </excludes>
                 </filter>
                 <filter>
