@@ -168,6 +168,10 @@ public final class ConsistentHashExchange implements ExchangeType {
             return source.toString();
         }
 
+        public KeySource source() {
+            return source;
+        }
+
         /**
          * What the ring would be with other weights.
          *

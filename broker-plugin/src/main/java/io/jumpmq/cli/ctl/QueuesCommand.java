@@ -1,10 +1,17 @@
 package io.jumpmq.cli.ctl;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.ring.ElasticCommands;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -13,11 +20,15 @@ import picocli.CommandLine.Option;
 @Command(
         name = "queues",
         description = {
-            "Manages the replicas of quorum queues and the members of elastic queues.",
-            "The verbs, which 'jumpmq queues help' lists, follow rabbitmq-queues; see docs/replication.md.",
+            "Manages the replicas of quorum queues, the members of elastic queues, stuck keys and dead letters.",
+            "The verbs, which 'jumpmq queues help' lists, follow rabbitmq-queues; see docs/replication.md and docs/stuck-keys.md.",
             "The commands for elastic queues have their own options, and the exit codes of 'jumpmq'; see docs/elastic-queues.md."
         })
 public final class QueuesCommand extends VerbCommand {
+    private static final Map<String, Entry> VERBS =
+            new TreeMap<>(Stream.concat(ReplicaVerbs.ALL.stream(), KeyVerbs.ALL.stream())
+                    .collect(Collectors.toMap(Entry::name, entry -> entry)));
+
     @Option(
             names = "--vhost-pattern",
             paramLabel = "REGEX",
@@ -42,8 +53,41 @@ public final class QueuesCommand extends VerbCommand {
     @Option(names = "--yes", description = "For force-leader: do not ask for confirmation.")
     boolean yes;
 
+    @Option(names = "--key", paramLabel = "KEY", description = "For peek and redrive: only messages with this key.")
+    @Nullable String key;
+
+    @Option(names = "--hex", description = "Read a key as hexadecimal bytes.")
+    private boolean hex;
+
+    @Option(names = "--dry-run", description = "For redrive: show the effect without changing anything.")
+    boolean dryRun;
+
+    /** One verb. Its usage is its name, a placeholder for each argument, and in brackets what is optional. */
+    record Entry(String usage, Action action, String summary) {
+        String name() {
+            return usage.split(" ", -1)[0];
+        }
+
+        int minArguments() {
+            return placeholders(usage.replaceAll("\\[.*", ""));
+        }
+
+        int maxArguments() {
+            return placeholders(usage.replaceAll("\\[--.*", ""));
+        }
+
+        private static int placeholders(String text) {
+            return text.strip().split(" ", -1).length - 1;
+        }
+    }
+
+    /** What a verb does. */
+    interface Action {
+        void run(QueuesCommand command, List<String> arguments) throws InterruptedException;
+    }
+
     private QueuesCommand(Console console) {
-        super(console, "queues", ReplicaVerbs.ALL.keySet());
+        super(console, "queues", VERBS.keySet());
     }
 
     /** The command on this console, with its subcommands for elastic queues. */
@@ -54,14 +98,31 @@ public final class QueuesCommand extends VerbCommand {
     @Override
     public Map<String, String> verbs() {
         Map<String, String> summaries = new LinkedHashMap<>();
-        ReplicaVerbs.ALL.values().forEach(known -> summaries.put(known.usage(), known.summary()));
+        VERBS.values().forEach(known -> summaries.put(known.usage(), known.summary()));
         return summaries;
     }
 
     @Override
     Task task(String name, List<String> arguments) {
-        ReplicaVerbs.Entry known = find(name, ReplicaVerbs.ALL);
-        requireArguments(arguments, known.usage(), known.arity(), known.arity());
+        Entry known = find(name, VERBS);
+        requireArguments(arguments, known.usage(), known.minArguments(), known.maxArguments());
+        requireSupport(known, "--key", key != null);
+        requireSupport(known, "--dry-run", dryRun);
         return () -> known.action().run(this, arguments);
+    }
+
+    /** A verb that ignored such an option would do more than was asked. */
+    private static void requireSupport(Entry verb, String option, boolean isGiven) {
+        if (isGiven && !verb.usage().contains(option)) {
+            throw CtlException.usage(verb.name() + " has no option " + option + ". Usage: " + verb.usage());
+        }
+    }
+
+    /** A key from the command line, as the API takes it. */
+    ObjectNode keyField(String text) {
+        if (hex && (text.length() % 2 != 0 || !text.chars().allMatch(HexFormat::isHexDigit))) {
+            throw CtlException.usage("with --hex, a key is pairs of hexadecimal digits, not '" + text + "'");
+        }
+        return JsonNodeFactory.instance.objectNode().put(hex ? "hex" : "key", text);
     }
 }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.ctl.QueuesCommand.Entry;
 import io.jumpmq.cli.http.ManagementClient;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The verbs of {@code jumpmq queues}. One that changes a leader returns when the hand-over is complete. */
+/** The verbs for replicas. One that changes a leader returns when the hand-over is complete. */
 final class ReplicaVerbs {
     private static final String REPORT = "?report=true";
 
@@ -24,19 +25,7 @@ final class ReplicaVerbs {
 
     private static final String OK = "ok";
 
-    /** One verb. Its usage is its name and a placeholder for each argument. */
-    record Entry(String usage, Action action, String summary) {
-        int arity() {
-            return usage.split(" ", -1).length - 1;
-        }
-    }
-
-    /** What a verb does. */
-    interface Action {
-        void run(QueuesCommand command, List<String> arguments) throws InterruptedException;
-    }
-
-    static final Map<String, Entry> ALL = byName(
+    static final List<Entry> ALL = List.of(
             new Entry(
                     "quorum_status <queue>",
                     (command, arguments) -> QuorumChecks.status(command, arguments.get(0)),
@@ -76,14 +65,6 @@ final class ReplicaVerbs {
                     "Last resort for a queue that is down: makes a replica the leader although it may lack confirmed messages. Asks first."));
 
     private ReplicaVerbs() {}
-
-    private static Map<String, Entry> byName(Entry... entries) {
-        Map<String, Entry> all = new TreeMap<>();
-        for (Entry entry : entries) {
-            all.put(entry.usage().split(" ", 2)[0], entry);
-        }
-        return all;
-    }
 
     private static String path(QueuesCommand command, String queue, String rest) {
         return ManagementClient.path("queues", "quorum", command.vhost, queue) + "/" + rest;

@@ -142,7 +142,7 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
     }
 
     /** A name cannot break its line, nor talk to the terminal. */
-    private static String printable(String text) {
+    static String printable(String text) {
         return text.replace("\\", "\\\\")
                 .replace("\t", "\\t")
                 .replace("\n", "\\n")

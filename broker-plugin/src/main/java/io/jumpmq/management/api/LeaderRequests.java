@@ -14,6 +14,7 @@ import io.jumpmq.management.node.Node;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Carries an operator's request from any node or router to the leader of the queue that its path names. */
 final class LeaderRequests {
@@ -54,16 +55,19 @@ final class LeaderRequests {
 
     /** Asks a queue that this node leads, and waits for its answer. */
     <R> R ask(QueueRecord queue, Request<R> request) {
+        return send(queue, request).get();
+    }
+
+    /** As {@link #ask}, but only the returned supplier waits. */
+    <R> Supplier<R> send(QueueRecord queue, Request<R> request) {
         QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
-        if (leader != null) {
-            CompletableFuture<QueueReply<R>> reply = new CompletableFuture<>();
-            Loop loop = node.broker().queues().loopOf(queue);
-            loop.submit(local -> request.send(local, loop, reply::complete), leader);
-            if (Call.await(reply) instanceof QueueReply.Answered<R> answered) {
-                return answered.value();
-            }
+        if (leader == null) {
+            throw unreachable(queue);
         }
-        throw unreachable(queue);
+        CompletableFuture<QueueReply<R>> reply = new CompletableFuture<>();
+        Loop loop = node.broker().queues().loopOf(queue);
+        loop.submit(local -> request.send(local, loop, reply::complete), leader);
+        return () -> Call.await(reply).orThrow(queue);
     }
 
     /** A page of the messages of a queue that this node leads. */

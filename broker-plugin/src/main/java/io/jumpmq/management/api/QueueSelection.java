@@ -6,13 +6,14 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.security.NamePattern;
+import io.jumpmq.security.Permission;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.PatternSyntaxException;
 
-/** Finds the queues that a request about replicas or members names. */
+/** Finds the queues that a request names. */
 final class QueueSelection {
     private QueueSelection() {}
 
@@ -24,6 +25,12 @@ final class QueueSelection {
                     404, "not_found", "no queue '" + call.at("name") + "' in vhost '" + call.at("vhost") + "'");
         }
         return queue;
+    }
+
+    /** Refuses a user who could not consume from the queue of the path. */
+    static void requireReadable(Call call) {
+        call.require(call.vhost(), Permission.Operation.READ, "queue", call.at("name"));
+        named(call).requireAccess(call.operator());
     }
 
     /** The quorum queues that pass a test, by virtual host and name. */

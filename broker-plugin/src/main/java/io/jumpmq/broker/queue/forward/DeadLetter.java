@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
 import io.jumpmq.value.MessageProperties;
+import io.jumpmq.value.ShortString;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -50,6 +51,13 @@ public final class DeadLetter {
     private final Message message;
     private final Set<String> path;
 
+    /**
+     * An entry of {@code x-death}.
+     *
+     * @param isFailure whether a consumer failed to process the message
+     */
+    public record Death(String queue, String exchange, LongString routingKey, boolean isFailure) {}
+
     private DeadLetter(Message message, Set<String> path) {
         this.message = message;
         this.path = path;
@@ -62,6 +70,28 @@ public final class DeadLetter {
             header = header.header(name) == null ? header : header.without(name);
         }
         return new Message(message.exchange(), message.routingKey(), header, message.body());
+    }
+
+    /** A message's deaths, the latest first. Publishers can write the header, so malformed entries are left out. */
+    public static List<Death> deaths(Message message) {
+        List<Death> deaths = new ArrayList<>();
+        for (FieldTable.Item item : message.header().headers().items(DEATHS)) {
+            if (item.value() instanceof FieldTable death
+                    && death.get("routing-keys") instanceof List<?> keys
+                    && !keys.isEmpty()
+                    && keys.get(0) instanceof LongString key
+                    && key.bytes().length <= ShortString.MAX_BYTES) {
+                String queue = death.text(QUEUE);
+                String exchange = death.text("exchange");
+                String reason = death.text(REASON);
+                boolean isFailure = DeathReason.REJECTED.text().equals(reason)
+                        || DeathReason.DELIVERY_LIMIT.text().equals(reason);
+                if (queue != null && exchange != null && ShortString.fits(queue) && ShortString.fits(exchange)) {
+                    deaths.add(new Death(queue, exchange, key, isFailure));
+                }
+            }
+        }
+        return deaths;
     }
 
     /** Makes the dead letter of an entry, by the settings of the queue in which it died. */

@@ -1,0 +1,44 @@
+package io.jumpmq.management.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A message key in a request: {@code key} is its text, or {@code hex} its bytes. */
+final class KeyFields {
+    private KeyFields() {}
+
+    /** Reads it from a query or a body. */
+    static Optional<byte[]> read(Function<String, @Nullable String> fields) {
+        String hex = fields.apply("hex");
+        if (hex == null) {
+            return Optional.ofNullable(fields.apply("key")).map(text -> text.getBytes(UTF_8));
+        }
+        try {
+            return Optional.of(HexFormat.of().parseHex(hex));
+        } catch (IllegalArgumentException e) {
+            throw HttpError.badRequest("hex must be pairs of hexadecimal digits, not '" + hex + "'");
+        }
+    }
+
+    /** A body with at most a key and these fields. If a misspelt one were ignored, a request could do too much. */
+    static Fields body(Call call, String... others) {
+        List<String> known =
+                Stream.concat(Stream.of("key", "hex"), Stream.of(others)).toList();
+        Fields body = call.json();
+        body.node().fieldNames().forEachRemaining(name -> {
+            if (!known.contains(name)) {
+                throw HttpError.badRequest("unknown field '" + name + "': use " + String.join(", ", known));
+            }
+        });
+        return body;
+    }
+}
