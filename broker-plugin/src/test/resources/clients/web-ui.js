@@ -995,6 +995,24 @@ const scenarios = {
     }
   },
 
+  async hotKeys(browser) {
+    const window = await Window.open(browser);
+    const {page} = window;
+    const rows = caption => page.locator(`.scroll[aria-label="${caption}"] tbody tr`).allInnerTexts();
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await window.visit('queues', '/', 'orders');
+    await page.locator('.banner', {hasText: /More consumers will not help.*The key <b>acme/}).waitFor();
+    assert.match((await rows('Hot keys'))[0], /^<b>acme\s+worker-/);
+    assert.strictEqual((await rows('Members')).filter(row => /6\d\.\d %\s+\/ 25\.0 %/.test(row)).length, 1);
+    await page.screenshot({path: path.join(shots, 'hot-keys.png'), fullPage: true});
+    await api('PUT', ['policies', '/', 'free'], {pattern: 'orders', definition: {balance: 'free'}});
+    await page.getByText('Buckets have no owners').waitFor();
+    assert.ok(await page.getByText('Shares of the keys').isHidden());
+    await page.screenshot({path: path.join(shots, 'free.png'), fullPage: true});
+    await window.close();
+  },
+
   async ignored(browser) {
     await api('PUT', ['exchanges', '/', 'ring'], {type: 'x-consistent-hash', arguments: {[HOSTILE]: 1}});
     await api('POST', ['bindings', '/', 'e', 'ring', 'q', 'orders'], {routing_key: '1', arguments: {region: 'eu'}});

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  * that its weight asks for.
  *
  * <ol>
- *   <li>A member is overloaded if its level exceeds {@value #START_LEVEL}, and is three standard errors above
- *       {@value #FIRST_START_LEVEL}. Above 1 suffices once it has given or taken buckets, so that moves by an early,
+ *   <li>A member is overloaded if its level exceeds {@value #START_LEVEL}, and is {@value #ERRORS} standard errors
+ *       above 1. Once it has given or taken buckets, {@value #ERRORS_AFTER_MOVES} suffice, so that moves by an early,
  *       rough estimate are corrected soon.
  *   <li>The busiest of these gives away the bucket that most lowers the higher of its own and the taker's level.
  *   <li>It stops at {@value #STOP_LEVEL}, or when no move helps. One call moves at most 1 % of the buckets, or {@value
@@ -28,10 +28,10 @@ import java.util.stream.Stream;
  * </ol>
  */
 public final class Balancer {
-    private static final double START_LEVEL = 1.05;
-    private static final double FIRST_START_LEVEL = 1.04;
+    private static final double START_LEVEL = 1.07;
     private static final double STOP_LEVEL = 1.02;
-    private static final double STANDARD_ERRORS = 3;
+    private static final int ERRORS = 5;
+    private static final int ERRORS_AFTER_MOVES = 3;
     private static final int MIN_BUDGET = 8;
 
     /** A move that lowers a level by less than this is not worth a hand-over. */
@@ -74,8 +74,8 @@ public final class Balancer {
         }
 
         boolean isOverloaded() {
-            double atLeast = levelWith(-STANDARD_ERRORS * Math.sqrt(variance));
-            return level() > START_LEVEL && atLeast > (hasMoves ? 1 : FIRST_START_LEVEL);
+            double margin = (hasMoves ? ERRORS_AFTER_MOVES : ERRORS) * Math.sqrt(variance);
+            return level() > START_LEVEL && levelWith(-margin) > 1;
         }
     }
 

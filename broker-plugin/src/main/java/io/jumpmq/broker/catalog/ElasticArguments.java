@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
 
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.value.AmqpException;
@@ -102,7 +103,7 @@ public final class ElasticArguments {
             Change.QueueDeclared declared, EffectivePolicy policy, Map<String, Integer> memberWeights) {
         ElasticArguments arguments = new ElasticArguments(declared, policy);
         arguments.requireCombinable(declared.arguments());
-        return arguments.read(memberWeights);
+        return arguments.read(declared.arguments(), memberWeights);
     }
 
     private void requireCombinable(FieldTable arguments) {
@@ -122,7 +123,7 @@ public final class ElasticArguments {
         }
     }
 
-    private ElasticSettings read(Map<String, Integer> memberWeights) {
+    private ElasticSettings read(FieldTable arguments, Map<String, Integer> memberWeights) {
         ElasticSettings defaults = ElasticSettings.DEFAULT;
         long buckets = given.integer(BUCKETS).orElse(defaults.buckets());
         if (buckets < Assignment.MIN_BUCKETS || buckets > Assignment.MAX_BUCKETS) {
@@ -142,7 +143,10 @@ public final class ElasticArguments {
                 (int) bound(BUCKET_PREFETCH, defaults.bucketPrefetch()),
                 bound(MEMBER_GRACE, defaults.graceMillis()),
                 bound(MEMBER_TTL, defaults.ttlMillis()),
-                memberWeights);
+                memberWeights,
+                QueueOption.BALANCE.value(arguments, policy) instanceof String text
+                        ? Balance.of(text)
+                        : defaults.balance());
     }
 
     private @Nullable String header() {

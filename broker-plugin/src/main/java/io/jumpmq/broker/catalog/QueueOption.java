@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
 
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.value.FieldTable;
 import java.util.List;
 import java.util.Set;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * stored them unchecked, so only a new declaration is refused for an invalid value; a stored one has no effect.
  */
 public enum QueueOption {
+    BALANCE("balance", Values.words(Balance.TEXTS.toArray(String[]::new))),
     RETRY_TYPE("delayed-retry-type", Values.words("disabled", "all", "failed", "returned")),
     RETRY_MIN("delayed-retry-min", Values.integers(0, MAX_MILLIS)),
     RETRY_MAX("delayed-retry-max", Values.integers(0, MAX_MILLIS)),

@@ -221,7 +221,7 @@ public final class ElasticCommands {
             print(preview);
             if (dryRun) {
                 return ExitCodes.OK;
-            } else if (!consent.given(console, preview.path("moved").asDouble())) {
+            } else if (!consent.given(console, preview.path("moved").asDouble(), MovedTraffic.of(preview))) {
                 return ExitCodes.NO;
             }
             queue.set(weights);

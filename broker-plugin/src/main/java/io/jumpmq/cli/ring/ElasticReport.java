@@ -21,15 +21,17 @@ final class ElasticReport {
     static String members(JsonNode queue) {
         StringBuilder text = new StringBuilder(String.format(
                 Locale.ROOT,
-                "%s: %,d buckets, hashes the %s\n",
+                "%s: %,d buckets, hashes the %s, balance: %s\n",
                 printable(queue.path("queue").asText()),
                 queue.path("bucket_count").asInt(),
-                printable(queue.path("hash_on").asText())));
+                printable(queue.path("hash_on").asText()),
+                queue.path("balance").asText("keys")));
         if (queue.path("skewed").asBoolean()) {
             text.append("WARNING: nearly all messages fall into one bucket, so one consumer gets them all."
                     + " Check that publishers set the key.\n");
         }
-        text.append(queue.path("members").isEmpty() ? "\nNo members.\n" : "\n" + memberTable(queue.path("members")));
+        text.append(queue.path("members").isEmpty() ? "\nNo members.\n" : "\n" + memberTable(queue));
+        text.append(hotKeys(queue.path("hot_keys")));
         if (!queue.path("weights").isEmpty()) {
             text.append(queue.path("weights")
                     .propertyStream()
@@ -59,7 +61,32 @@ final class ElasticReport {
         return text.toString();
     }
 
-    private static String memberTable(JsonNode members) {
+    private static boolean isFree(JsonNode document) {
+        return document.path("balance").asText().equals("free");
+    }
+
+    private static String hotKeys(JsonNode keys) {
+        if (keys.isEmpty()) {
+            return "";
+        }
+        return "\nHot keys\n"
+                + table(
+                        keys,
+                        name("key", "key"),
+                        share("messages", "share"),
+                        number("bucket", "bucket"),
+                        name("owner", "owner"))
+                + keys.valueStream()
+                        .filter(key -> key.path("exceeds_share").asBoolean())
+                        .map(key ->
+                                "WARNING: the key '" + printable(key.path("key").asText())
+                                        + "' alone exceeds a member's share. More consumers will not help it.\n")
+                        .collect(Collectors.joining());
+    }
+
+    private static String memberTable(JsonNode queue) {
+        JsonNode members = queue.path("members");
+        String bar = isFree(queue) ? "load" : "share";
         return table(
                 members,
                 name("member", "id"),
@@ -68,8 +95,10 @@ final class ElasticReport {
                 number("ready", "messages_ready"),
                 number("unsettled", "messages_unacknowledged"),
                 time("oldest", "oldest_milliseconds"),
-                new Column("share", true, member -> percent(member.path("share").asDouble())),
-                bars(members, "share"));
+                share("load", "load"),
+                share("target", "target_load"),
+                isFree(queue) ? new Column("share", true, member -> NONE) : share("share", "share"),
+                bars(members, bar));
     }
 
     private static String state(JsonNode member) {
@@ -89,6 +118,9 @@ final class ElasticReport {
     }
 
     static String preview(JsonNode change) {
+        if (isFree(change)) {
+            return "No keys move: the queue's balance is free, so buckets have no owners and weights have no effect.\n";
+        }
         JsonNode members = change.path("members");
         String table = table(
                 members,
@@ -102,7 +134,8 @@ final class ElasticReport {
                 bars(members, "share_after"));
         StringBuilder text = new StringBuilder(members.isEmpty() ? "" : table + "\n");
         text.append(percent(change.path("moved").asDouble()) + " of all keys move, with "
-                + count(change.path("messages_moved")) + " ready messages\n");
+                + count(change.path("messages_moved")) + " ready messages"
+                + MovedTraffic.of(change).textAfter(" and"));
         for (JsonNode id : change.path("unknown_members")) {
             text.append("'" + printable(id.asText()) + "' is not a member now; its weight applies when it joins.\n");
         }
@@ -115,6 +148,13 @@ final class ElasticReport {
 
     private static Column number(String title, String field) {
         return new Column(title, true, row -> row.path(field).asText());
+    }
+
+    private static Column share(String title, String field) {
+        return new Column(
+                title,
+                true,
+                row -> row.path(field).isNumber() ? percent(row.path(field).asDouble()) : NONE);
     }
 
     private static Column time(String title, String field) {

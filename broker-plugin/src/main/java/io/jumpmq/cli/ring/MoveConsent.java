@@ -17,10 +17,6 @@ final class MoveConsent {
                     + " Default: 10.")
     private double askAbove = 10;
 
-    boolean given(Console console, double keys) {
-        return given(console, keys, MovedTraffic.UNKNOWN);
-    }
-
     /** Asks if the share of keys or of messages is above the limit; refuses then if there is no terminal. */
     boolean given(Console console, double keys, MovedTraffic traffic) {
         double messages = traffic.share().orElse(0);

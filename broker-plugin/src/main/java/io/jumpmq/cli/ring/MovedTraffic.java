@@ -30,8 +30,14 @@ final class MovedTraffic {
 
     /** A line with both shares, and one for each hot key that moves. */
     String text(double keyShare) {
-        StringBuilder text = new StringBuilder(RingReport.percent(keyShare) + " of all keys move");
-        share().ifPresent(share -> text.append(", with about " + RingReport.percent(share) + " of the messages"));
+        return RingReport.percent(keyShare) + " of all keys move" + textAfter(", with");
+    }
+
+    /** Ends a line with the share of messages, if that is known, and adds the lines for hot keys. */
+    String textAfter(String conjunction) {
+        StringBuilder text = new StringBuilder();
+        share().ifPresent(
+                        share -> text.append(conjunction + " about " + RingReport.percent(share) + " of the messages"));
         text.append('\n');
         JsonNode keys = preview.path("moved_hot_keys");
         keys.valueStream().limit(MAX_KEYS).map(MovedTraffic::line).forEach(text::append);

@@ -11,6 +11,18 @@ const TOP = 8;
 const BOTTOM = 24;
 const TICKS = 4;
 
+/** A bar for an observed share, with a mark at the share that was intended. */
+export function comparison(share, observed, largest, tone) {
+    const x = value => ((value / largest) * 100).toFixed(2);
+    return svg(
+        "svg",
+        { class: `comparison tone-${tone}`, viewBox: "0 0 100 12", preserveAspectRatio: "none", "aria-hidden": "true" },
+        svg("rect", { class: "track", width: 100, height: 12 }),
+        svg("rect", { class: "fill", width: x(observed ?? 0), height: 12 }),
+        svg("rect", { class: "mark", x: x(share), width: 1.2, height: 12 }),
+    );
+}
+
 /** The next round number of the kind 1, 2, 5, 10, … */
 function round(value) {
     const power = 10 ** Math.floor(Math.log10(value));

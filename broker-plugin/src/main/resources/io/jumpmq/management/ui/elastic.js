@@ -1,6 +1,6 @@
-// The members of an elastic queue: their shares of the keys, their backlogs, and the hand-overs that wait.
+// The members of an elastic queue: their shares of keys and messages, their backlogs, hand-overs and hot keys.
 
-import { swatch } from "./charts.js";
+import { comparison, swatch } from "./charts.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration, percent } from "./format.js";
 import { badge, card, facts, table, warning } from "./parts.js";
@@ -11,8 +11,14 @@ const STATES = { active: "good", absent: "change" };
 const MOST_ROWS = 200;
 const MOST_HAND_OVERS = 10;
 const UNAVAILABLE = 503;
+const BALANCES = {
+    keys: "Balance: keys. If loads stay uneven, set the policy key balance to load or free.",
+    load: "Balance: load. Buckets move until the loads follow the weights.",
+    free: "Balance: free. Buckets have no owners, and faster consumers take more.",
+};
 
 const asDestination = member => ({ destination: member.id, destination_type: "member", weight: member.buckets, share: member.share });
+const keyName = ({ key }) => (key === "" ? "(none)" : h("code", null, key));
 const keyOfMember = id => keyOf(asDestination({ id }));
 
 /** A member's buckets are scattered over thousands, so the drawing gathers them into one arc. */
@@ -37,6 +43,21 @@ function skewWarning({ skewed, hash_on, messages_without_key }) {
     );
 }
 
+function hotKeyWarning({ hot_keys }) {
+    const hot = hot_keys.find(key => key.exceeds_share);
+    return (
+        hot &&
+        warning(
+            "hot-key",
+            "More consumers will not help.",
+            "The key ",
+            h("bdi", null, keyName(hot)),
+            ` alone has ${percent(hot.share)} of the messages, more than a member’s share, and a key is never split.`,
+            " Use a finer key or a faster consumer.",
+        )
+    );
+}
+
 /** The part of a queue's page that only an elastic queue has. */
 export class ElasticMembers {
     #view;
@@ -46,6 +67,8 @@ export class ElasticMembers {
     #marked = null;
     #figure = h("div", { class: "figure" });
     #members = h("div");
+    #shares = card("Shares of the keys", this.#figure);
+    #hotKeys = h("div");
     #handOvers = h("div");
     #lines = h("div");
     #cards;
@@ -57,8 +80,8 @@ export class ElasticMembers {
         this.#path = ["queues", vhost, name, "members"];
         const tester = new KeyTester(view, this.#path, found => this.#location(found), found => this.#mark(found?.owner ? keyOfMember(found.owner) : null));
         this.#cards = [
-            h("div", { class: "members" }, card("Shares of the keys", this.#figure), card("Members", this.#members)),
-            card("Hand-overs that wait", this.#handOvers),
+            h("div", { class: "members" }, this.#shares, card("Members", this.#members)),
+            h("div", { class: "columns" }, card("Hot keys", this.#hotKeys), card("Hand-overs that wait", this.#handOvers)),
             h("div", { class: "columns" }, card("Longest lines", this.#lines), card("Where does a key go?", tester.element)),
         ];
     }
@@ -74,15 +97,17 @@ export class ElasticMembers {
         if (!this.element.hasChildNodes()) {
             this.element.append(...this.#cards);
         }
-        patch(this.banner, skewWarning(this.#queue));
+        patch(this.banner, skewWarning(this.#queue) || hotKeyWarning(this.#queue));
+        this.#shares.hidden = this.#queue.balance === "free";
         this.#drawMembers();
         this.#drawFigure();
         this.#drawBuckets();
+        this.#drawHotKeys();
     }
 
     async #fetch() {
         try {
-            return await this.#view.get(this.#path);
+            return { balance: "keys", hot_keys: [], ...(await this.#view.get(this.#path)) }; // Older nodes omit these.
         } catch (error) {
             if (error.status === UNAVAILABLE) {
                 return null; // The queue is between two leaders; the rest of its page still applies.
@@ -120,7 +145,14 @@ export class ElasticMembers {
     }
 
     #drawMembers() {
-        const { members, weights } = this.#queue;
+        const { members, weights, balance } = this.#queue;
+        const scale = 1.05 * Math.max(0.001, ...members.map(member => Math.max(member.load, member.target_load)));
+        const load = member => [
+            percent(member.load),
+            h("small", null, ` / ${percent(member.target_load)}`),
+            member.target_load > 0 &&
+                comparison(member.target_load, member.load, scale, this.#tones.of(keyOfMember(member.id))),
+        ];
         const columns = [
             { title: "Member", cell: member => this.#name(member.id) },
             {
@@ -136,7 +168,8 @@ export class ElasticMembers {
                 minor: true,
                 cell: member => [count(member.weight), Object.hasOwn(weights, member.id) && h("small", null, " (operator)")],
             },
-            { title: "Keys", numeric: true, cell: member => percent(member.share) },
+            { title: "Keys", numeric: true, minor: true, cell: member => percent(balance === "free" ? null : member.share) },
+            { title: "Load / target", numeric: true, cell: load },
             { title: "Ready", numeric: true, cell: member => count(member.messages_ready) },
             { title: "Unacked", numeric: true, minor: true, cell: member => count(member.messages_unacknowledged) },
             { title: "Oldest", numeric: true, minor: true, cell: member => duration(member.oldest_milliseconds) },
@@ -145,6 +178,23 @@ export class ElasticMembers {
             this.#members,
             table({ caption: "Members", columns, rows: members.slice(0, MOST_ROWS), empty: "No consumers. Messages wait until one subscribes." }),
             members.length > MOST_ROWS && h("p", { class: "muted" }, `${count(members.length - MOST_ROWS)} more are listed by “jumpmq queues members”.`),
+            h("p", { class: "muted" }, "Load is the share of recent messages. ", BALANCES[balance]),
+        );
+    }
+
+    #drawHotKeys() {
+        patch(
+            this.#hotKeys,
+            table({
+                caption: "Hot keys",
+                columns: [
+                    { title: "Key", cell: hot => h("bdi", null, keyName(hot)) },
+                    { title: "Owner", cell: hot => this.#name(hot.owner) },
+                    { title: "Messages", numeric: true, cell: hot => percent(hot.share) },
+                ],
+                rows: this.#queue.hot_keys,
+                empty: "No key has a large share of the messages.",
+            }),
         );
     }
 

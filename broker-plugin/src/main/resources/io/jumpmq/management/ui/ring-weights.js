@@ -1,7 +1,7 @@
 // The weights of a ring: changed by dragging or typing.
 
-import { h, newId, patch, svg } from "./dom.js";
-import { swatch } from "./charts.js";
+import { h, newId, patch } from "./dom.js";
+import { comparison, swatch } from "./charts.js";
 import { count, counted, percent } from "./format.js";
 import { isDown, stateBadge } from "./outage.js";
 import { badge, choice, field, textInput } from "./parts.js";
@@ -15,18 +15,6 @@ const ROWS = 100;
 /** The weight that a text tells; null when it tells none. */
 function weightOf(text) {
     return /^\d+$/.test(text) && Number(text) <= HEAVIEST ? Number(text) : null;
-}
-
-/** The share that a destination has against the one it should have: a bar, and a mark where it ought to end. */
-function comparison(share, observed, largest, tone) {
-    const x = value => ((value / largest) * 100).toFixed(2);
-    return svg(
-        "svg",
-        { class: `comparison tone-${tone}`, viewBox: "0 0 100 12", preserveAspectRatio: "none", "aria-hidden": "true" },
-        svg("rect", { class: "track", width: 100, height: 12 }),
-        svg("rect", { class: "fill", width: x(observed ?? 0), height: 12 }),
-        svg("rect", { class: "mark", x: x(share), width: 1.2, height: 12 }),
-    );
 }
 
 /**

@@ -60,8 +60,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                     oneOf(0, 0, 300),
                     oneOf(0, 500, 3_600_000),
                     Map.of(),
-                    oneOf(List.of(Balance.values())),
-                    false),
+                    oneOf(List.of(Balance.values()))),
             keys);
     private final BucketLog log = new BucketLog();
     private final RecordingTarget target = new RecordingTarget(this::deadLetter);
@@ -488,15 +487,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         model.promisesOrder &= prefetch == 1;
         Assignment preview = snapshot().preview(0, List.of(), set).after();
         model.settings = new ElasticSettings(
-                old.buckets(),
-                null,
-                null,
-                prefetch,
-                old.graceMillis(),
-                old.ttlMillis(),
-                weights,
-                balance,
-                old.assignmentHeaders());
+                old.buckets(), null, null, prefetch, old.graceMillis(), old.ttlMillis(), weights, balance);
         queue.update(rules.elastic(model.settings).settings(), now);
         counts.add(MEMBERSHIP);
         afterCall("settings " + model.settings);

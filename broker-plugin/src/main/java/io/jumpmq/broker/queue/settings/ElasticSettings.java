@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * @param graceMillis how long the buckets of a named member wait for it after its last consumer has left
  * @param ttlMillis how long an absent named member is remembered after that
  * @param operatorWeights by member id; these override the consumers' own weights
- * @param assignmentHeaders whether all consumers get them, as if each had asked
  */
 public record ElasticSettings(
         int buckets,
@@ -22,8 +21,7 @@ public record ElasticSettings(
         long graceMillis,
         long ttlMillis,
         Map<String, Integer> operatorWeights,
-        Balance balance,
-        boolean assignmentHeaders) {
+        Balance balance) {
     /** The one property that a consistent-hash exchange cannot hash. */
     public static final String GROUP_ID = "group_id";
 
@@ -33,7 +31,7 @@ public record ElasticSettings(
         operatorWeights = Map.copyOf(operatorWeights);
     }
 
-    /** Balanced by keys, without assignment headers. */
+    /** Balanced by keys. */
     public ElasticSettings(
             int buckets,
             @Nullable String hashHeader,
@@ -42,15 +40,6 @@ public record ElasticSettings(
             long graceMillis,
             long ttlMillis,
             Map<String, Integer> operatorWeights) {
-        this(
-                buckets,
-                hashHeader,
-                hashProperty,
-                bucketPrefetch,
-                graceMillis,
-                ttlMillis,
-                operatorWeights,
-                Balance.KEYS,
-                false);
+        this(buckets, hashHeader, hashProperty, bucketPrefetch, graceMillis, ttlMillis, operatorWeights, Balance.KEYS);
     }
 }
