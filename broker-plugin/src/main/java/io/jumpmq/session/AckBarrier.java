@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.runtime.Publisher;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ public final class AckBarrier implements Publisher.Watcher {
     /** Consecutive publishes, and the settlements that came after them and before the next publish. */
     private final class Batch implements Publication.Settlement {
         private final List<Waiting> waiting = new ArrayList<>(0);
+        private final List<Runnable> followers = new ArrayList<>(0);
         private int inFlight;
         private boolean isLost;
 
@@ -100,16 +102,31 @@ public final class AckBarrier implements Publisher.Watcher {
         return true;
     }
 
+    /** Runs an action once the settlements that now wait for a queue have been sent to it. */
+    public void afterSettlements(QueuePort queue, Runnable action) {
+        for (Iterator<Batch> newestFirst = batches.descendingIterator(); newestFirst.hasNext(); ) {
+            Batch batch = newestFirst.next();
+            if (batch.waiting.stream().anyMatch(one -> one.queue == queue)) {
+                batch.followers.add(action);
+                return;
+            }
+        }
+        action.run();
+    }
+
     private void release() {
+        List<Runnable> followers = new ArrayList<>();
         Returns returns = new Returns();
         while (!batches.isEmpty() && batches.getFirst().inFlight == 0) {
             Batch batch = batches.removeFirst();
             for (Waiting one : batch.waiting) {
                 returns.add(one.queue, batch.isLost ? Settlement.RELEASE : one.how, one.delivery);
             }
+            followers.addAll(batch.followers);
             deferred -= batch.waiting.size();
             waitingOnNode.add(-batch.waiting.size());
         }
         returns.send(loop);
+        followers.forEach(Runnable::run);
     }
 }

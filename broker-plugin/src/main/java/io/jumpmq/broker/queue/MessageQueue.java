@@ -29,12 +29,14 @@ import io.jumpmq.broker.queue.forward.ForwardPaging;
 import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PublishTicket;
+import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stats.QueueCounters;
@@ -72,6 +74,7 @@ public final class MessageQueue {
     private final Backlog ready;
     private final Feed feed;
     private final Consumers consumers;
+    private final Retries retries;
     private final Deliveries deliveries;
     private final Intake intake;
     private final Lease lease;
@@ -92,7 +95,7 @@ public final class MessageQueue {
         Sum dead = new Sum();
         Sum forwarded = delays == null ? dead : new Sum();
         this.forwarding = new Forwarding(delays == null ? output : delays, storage, forwarded, this::forward);
-        this.deadLetters = new DeadLettering(output, storage, counters, forwarding, dead);
+        this.deadLetters = new DeadLettering(output, storage, counters, forwarding, dead, this::died);
         ElasticSettings elastic = settings.elastic();
         if (delays != null) {
             DelayBacklog backlog = new DelayBacklog(storage, delays, forwarded);
@@ -112,10 +115,12 @@ public final class MessageQueue {
             this.feed = new ElasticFeed(settings, backlog, consumers, unacked, deadLetters, storage);
             this.ready = backlog;
         }
-        this.deliveries = new Deliveries(ready, feed, unacked, consumers, deadLetters, storage, counters);
+        this.retries = new Retries(settings, ready, storage);
+        this.deliveries = new Deliveries(ready, feed, unacked, consumers, deadLetters, retries, storage, counters);
         this.intake = new Intake(ready, feed, deliveries, deadLetters, storage, output, counters);
         this.lease = new Lease(consumers);
-        this.statistics = new QueueStatistics(ready, unacked, consumers, deadLetters, forwarding, storage, counters);
+        this.statistics =
+                new QueueStatistics(ready, unacked, consumers, deadLetters, forwarding, retries, storage, counters);
         deadLetters.adopt(settings);
         lease.adopt(settings, nowMillis);
     }
@@ -217,13 +222,27 @@ public final class MessageQueue {
         switch (how) {
             case ACK -> settled.forEach(delivery -> deliveries.acknowledge(delivery, nowMillis));
             case REJECT -> deliveries.reject(settled, nowMillis);
-            case REQUEUE, RELEASE -> deliveries.requeue(settled, how == Settlement.REQUEUE, deliveryLimit(), nowMillis);
+            case REQUEUE, RELEASE, NACK, RETURN -> deliveries.requeue(settled, how, deliveryLimit(), nowMillis);
             case DEFER -> settled.forEach(delivery -> deliveries.defer(delivery, nowMillis));
         }
     }
 
     private long deliveryLimit() {
-        return settings.quorum() ? settings.deliveryLimit().orElse(output.defaultDeliveryLimit()) : Long.MAX_VALUE;
+        if (settings.quorum()) {
+            return settings.deliveryLimit().orElse(output.defaultDeliveryLimit());
+        }
+        return settings.elastic() == null
+                ? Long.MAX_VALUE
+                : settings.deliveryLimit().orElse(Integer.MAX_VALUE);
+    }
+
+    private void died(QueueEntry entry) {
+        retries.forget(entry);
+    }
+
+    /** What operators see of its keys, and do to them. */
+    public KeyControl keys() {
+        return new KeyControl(ready, unacked, deliveries, retries, storage.log());
     }
 
     /** Gives an outstanding delivery a new header, before its consumer returns it. */
@@ -245,6 +264,7 @@ public final class MessageQueue {
         forwarding.clear(storage::discard);
         deadLetters.clear(storage::discard);
         ready.clear(storage::discard);
+        retries.forget(position -> unacked.attemptAt(position) == 0);
         if (hasMoreInLog) {
             storage.deleteAll(nextPosition(), unacked.positions());
         }
@@ -376,6 +396,7 @@ public final class MessageQueue {
         settings = next;
         if (!isClosed) {
             feed.adopt(next, nowMillis);
+            retries.adopt(next, nowMillis);
             deadLetters.adopt(next);
             forwarding.retry(nowMillis + Forwarding.RETRY_MILLIS); // The new rules may end the failures.
             lease.adopt(next, nowMillis);
@@ -411,6 +432,7 @@ public final class MessageQueue {
         isClosed = true;
         lease.cancel();
         feed.close();
+        retries.close();
         forwarding.close();
         forwarding.clear(entry -> {});
         ready.clear(entry -> {});
@@ -430,6 +452,7 @@ public final class MessageQueue {
 
     /** Does what is due. To be called at {@link #nextDeadline}, or later. */
     public void tick(long nowMillis) {
+        retries.release(nowMillis);
         ready.resume();
         forwarding.paging.pager.resume();
         feed.dropOverflow();
@@ -447,7 +470,7 @@ public final class MessageQueue {
     public long nextDeadline() {
         return Math.min(
                 Math.min(lease.endMillis(), consumers.awaitedUntilMillis()),
-                Math.min(forwarding.retryAtMillis(), feed.nextDeadline()));
+                Math.min(forwarding.retryAtMillis(), Math.min(retries.nextDueMillis(), feed.nextDeadline())));
     }
 
     // The log.
@@ -480,6 +503,9 @@ public final class MessageQueue {
             forwarding.retry(nowMillis);
         } else {
             ready.loaded(loaded);
+            if (!loaded.stops()) {
+                loaded.unreadable().forEach(lost -> retries.forget(position -> position == lost.position()));
+            }
         }
         feed.dropOverflow();
         deliveries.deliverReady(nowMillis);

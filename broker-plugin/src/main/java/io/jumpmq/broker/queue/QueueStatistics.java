@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.elastic.ElasticStatistics;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.QueueCounters;
@@ -33,6 +34,7 @@ public final class QueueStatistics {
     private final Consumers consumers;
     private final DeadLettering deadLetters;
     private final Forwarding forwarding;
+    private final Retries retries;
     private final QueueStorage storage;
     private final QueueCounters counters;
     private final int pagedOutBytes;
@@ -43,6 +45,7 @@ public final class QueueStatistics {
             Consumers consumers,
             DeadLettering deadLetters,
             Forwarding forwarding,
+            Retries retries,
             QueueStorage storage,
             QueueCounters counters) {
         this.ready = ready;
@@ -51,6 +54,7 @@ public final class QueueStatistics {
         this.consumers = consumers;
         this.deadLetters = deadLetters;
         this.forwarding = forwarding;
+        this.retries = retries;
         this.storage = storage;
         this.counters = counters;
     }
@@ -117,6 +121,7 @@ public final class QueueStatistics {
                 + (long) storage.pagedOut.count * pagedOutBytes
                 + deadLetters.indexBytes()
                 + forwarding.indexBytes()
+                + retries.footprint()
                 + storage.reservedBytes();
     }
 

@@ -16,6 +16,7 @@ import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.HomeCongestion;
+import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.QueueLeader;
@@ -37,7 +38,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The port of a queue that runs on this node. It carries each call to the queue's loop, and there to the part that handles it. */
@@ -53,6 +53,7 @@ final class LocalQueue implements QueueLeader {
     private final QueueDeletion deletion;
     private final QueueAlarm alarm;
     private final SafetyWaits safety;
+    private final QueueRequests requests;
     private final LocalPublishes publishes;
     private final LocalConsumers consumers;
     private final PendingGets gets;
@@ -78,6 +79,7 @@ final class LocalQueue implements QueueLeader {
         this.deletion = output.deletion();
         this.alarm = new QueueAlarm(loop, mailbox, core);
         this.safety = new SafetyWaits(log);
+        this.requests = new QueueRequests(loop, mailbox, deletion, safety);
         Stamps stamps = new Stamps();
         this.publishes = new LocalPublishes(context, queue, loop, mailbox, core, deletion, stamps, safety);
         this.consumers = new LocalConsumers(queue, loop, core, deletion);
@@ -261,27 +263,13 @@ final class LocalQueue implements QueueLeader {
 
     @Override
     public void checkpoint(Loop from, Receiver<QueueReply<Long>> answer) {
-        ask(from, answer, () -> {
+        requests.ask(from, answer, () -> {
             long next = core.nextPosition();
-            answerWhenSafe(from, answer, () -> {
+            requests.answerWhenSafe(from, answer, () -> {
                 core.durable(next - 1); // Confirms precede the answer.
                 return next;
             });
         });
-    }
-
-    /** Sends a request whose work answers it. A queue that has resigned answers without doing the work. */
-    private <R> void ask(Loop from, Receiver<QueueReply<R>> answer, Runnable work) {
-        mailbox.send(from, work, () -> loop.send(from, answer, new QueueReply.NotLeader<>()));
-    }
-
-    private <R> void answerWhenSafe(Loop from, Receiver<QueueReply<R>> answer, Supplier<R> value) {
-        Runnable fail = () -> loop.send(from, answer, new QueueReply.Unreachable<>());
-        if (deletion.isOpen()) {
-            safety.add(() -> loop.send(from, answer, new QueueReply.Answered<>(value.get())), fail);
-        } else {
-            fail.run();
-        }
     }
 
     // Messages in.
@@ -419,12 +407,12 @@ final class LocalQueue implements QueueLeader {
 
     @Override
     public void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {
-        ask(from, answer, () -> gets.add(new PendingGets.Get(from, noAck, answer)));
+        requests.ask(from, answer, () -> gets.add(new PendingGets.Get(from, noAck, answer)));
     }
 
     @Override
     public void browse(Loop from, long position, Receiver<QueueReply<Browsed>> answer) {
-        ask(
+        requests.ask(
                 from,
                 answer,
                 () -> core.browse(position, page -> loop.send(from, answer, new QueueReply.Answered<>(page))));
@@ -432,7 +420,7 @@ final class LocalQueue implements QueueLeader {
 
     @Override
     public void take(Loop from, Stored message, Receiver<QueueReply<Fetched>> answer) {
-        describe(from, answer, () -> new Fetched(core.take(message, loop.nowMillis()), core.ready()));
+        requests.describe(from, answer, () -> new Fetched(core.take(message, loop.nowMillis()), core.ready()));
     }
 
     // The queue as a whole.
@@ -449,19 +437,17 @@ final class LocalQueue implements QueueLeader {
 
     @Override
     public void stat(Loop from, Receiver<QueueReply<QueueStat>> answer) {
-        describe(from, answer, core::stat);
+        requests.describe(from, answer, core::stat);
     }
 
     @Override
     public void snapshot(Loop from, Receiver<QueueReply<ElasticSnapshot>> answer) {
-        describe(from, answer, () -> core.statistics().snapshot(loop.nowMillis()));
+        requests.describe(from, answer, () -> core.statistics().snapshot(loop.nowMillis()));
     }
 
-    private <R> void describe(Loop from, Receiver<QueueReply<R>> answer, Supplier<@Nullable R> description) {
-        ask(from, answer, () -> {
-            R value = deletion.isOpen() ? description.get() : null;
-            loop.send(from, answer, value == null ? new QueueReply.Unreachable<>() : new QueueReply.Answered<>(value));
-        });
+    @Override
+    public KeyOperations keys() {
+        return new LocalKeys(core.keys(), loop, requests);
     }
 
     @Override
@@ -471,29 +457,29 @@ final class LocalQueue implements QueueLeader {
 
     @Override
     public void remainder(Loop from, Receiver<QueueReply<Remainder>> answer) {
-        ask(from, answer, () -> {
+        requests.ask(from, answer, () -> {
             Remainder left = new Remainder(
                     core.oldestPosition(), core.nextPosition(), (long) core.ready() + core.unacknowledged());
-            answerWhenSafe(from, answer, () -> left);
+            requests.answerWhenSafe(from, answer, () -> left);
         });
     }
 
     @Override
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
-        ask(from, answer, () -> {
+        requests.ask(from, answer, () -> {
             int purged = core.purge();
             context.counters().drops().count(DropReason.PURGED, queue, purged);
             if (queue.replicas() == null) {
                 loop.send(from, answer, new QueueReply.Answered<>(purged));
             } else {
-                answerWhenSafe(from, answer, () -> purged);
+                requests.answerWhenSafe(from, answer, () -> purged);
             }
         });
     }
 
     @Override
     public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
-        ask(from, answer, () -> deletion.request(request, reply -> loop.send(from, answer, reply)));
+        requests.ask(from, answer, () -> deletion.request(request, reply -> loop.send(from, answer, reply)));
     }
 
     @Override

@@ -3,9 +3,11 @@ package io.jumpmq.session.amqp091;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.metrics.ChannelCounters;
@@ -93,10 +95,16 @@ final class ChannelSettling {
                 .requireQueue(name)
                 .requireAccess(connection.context().id());
         Unacked.Source source = new Unacked.Fetching(queue, queue.port());
-        source.queue().get(loop, get.noAck(), connection.awaiting(channel.number(), reply -> {
+        Receiver<QueueReply<Fetched>> answer = connection.awaiting(channel.number(), reply -> {
             connection.during(Method.BasicGet.ID);
             onFetched(source, get.noAck(), reply.orThrow(queue));
-        }));
+        });
+        Runnable fetch = () -> source.queue().get(loop, get.noAck(), answer);
+        if (queue.isElastic()) { // A deferred acknowledgement still holds its bucket.
+            connection.ackBarrier().afterSettlements(source.queue(), fetch);
+        } else {
+            fetch.run();
+        }
     }
 
     private void onFetched(Unacked.Source source, boolean noAck, Fetched fetched) {

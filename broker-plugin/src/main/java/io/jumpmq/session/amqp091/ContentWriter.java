@@ -80,7 +80,7 @@ final class ContentWriter {
     /** As published; BCC is for nobody's eyes, and a quorum queue tells how often a message came back. */
     static byte[] propertiesOf(Message message, Delivery delivery, QueueRecord queue) {
         MessageHeader header = message.header();
-        boolean counts = queue.settings().quorum();
+        boolean counts = queue.settings().countsDeliveries();
         if (!counts && !header.mayHaveCopies()) {
             return header.encoded();
         }

@@ -364,7 +364,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private byte[] beforeBody(Message message, Delivery delivery) {
         if (delivery.redelivered()) {
             return Amqp10Format.encodeBeforeBody(
-                    message, delivery, record.settings().quorum());
+                    message, delivery, record.settings().countsDeliveries());
         } else if (lastHeader != message.header()
                 || lastKey != message.routingKey()
                 || !lastExchange.equals(message.exchange())) {

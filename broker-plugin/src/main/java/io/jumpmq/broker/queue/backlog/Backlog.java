@@ -15,6 +15,10 @@ public interface Backlog {
     /** No message at or above this position may be delivered. It may still expire, or be dropped by a length limit. */
     default void setGate(long position) {}
 
+    /** See {@code StuckFigures}. */
+    record Parked(int keys, int messages, int heldBuckets) {}
+
+    /** Parked messages count too. */
     int count();
 
     /** Size of the bodies. */
@@ -40,6 +44,36 @@ public interface Backlog {
 
     /** Puts a delivered message back in its place. */
     void restore(QueueEntry entry);
+
+    /** As {@link #restore}, for a message that may fail again: other keys go first. */
+    default void restoreBehind(QueueEntry entry) {
+        restore(entry);
+    }
+
+    /** As {@link #restore}, for a message whose key is parked. */
+    default void restoreParked(QueueEntry entry) {
+        restore(entry);
+    }
+
+    /** Identifies the messages that must wait for each other. Unless the queue is elastic, each message is alone. */
+    default long keyId(Message message, long position) {
+        return position;
+    }
+
+    /** The key that operators see. */
+    default byte[] keyOf(Message message) {
+        return message.routingKey();
+    }
+
+    /** Delivers no message of a key until {@link #unpark}. The two calls must alternate. */
+    default void park(long keyId) {}
+
+    default void unpark(long keyId) {}
+
+    /** Any thread. */
+    default Parked parked() {
+        return new Parked(0, 0, 0);
+    }
 
     /** Removes a message from any place, as if it had been delivered. Returns null if it is not ready. */
     @Nullable QueueEntry remove(LogListener.Stored stored);

@@ -101,6 +101,15 @@ public final class PagedSequence {
         hold(entry);
     }
 
+    /** As {@link #insert}, for a message that another pager of this backlog has paged out. */
+    void insertPagedOut(long position, Pager from, int bodyBytes, boolean isPersistent) {
+        if (position < positions.first()) {
+            pagedOutExpiresAtMillis = UNKNOWN;
+        }
+        positions.addExactly(position);
+        pager.takeOver(from, bodyBytes, isPersistent);
+    }
+
     private void hold(QueueEntry entry) {
         inserted.add(entry);
         insertedBytes += entry.footprint();

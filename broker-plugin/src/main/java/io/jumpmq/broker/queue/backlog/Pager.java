@@ -77,6 +77,13 @@ public final class Pager {
         storage.pageOut(entry, pagedOut);
     }
 
+    /** Takes a paged-out message from a pager with the same total. */
+    void takeOver(Pager from, int bodyBytes, boolean isPersistent) {
+        headerBytes = Math.max(headerBytes, from.headerBytes);
+        storage.countPagedOut(-1, -bodyBytes, isPersistent, from.pagedOut);
+        storage.countPagedOut(1, bodyBytes, isPersistent, pagedOut);
+    }
+
     /** The log has these messages from before the queue began. */
     public void recover(LogListener.Group group) {
         total.add(group.count(), group.bytes());

@@ -40,6 +40,9 @@ public final class PriorityBacklog implements Backlog {
 
     private final PagedSequence lowest;
 
+    /** Created with its first message. */
+    private @Nullable ParkedMessages parked;
+
     /** No level above this one has messages. */
     private int top;
 
@@ -96,12 +99,12 @@ public final class PriorityBacklog implements Backlog {
 
     @Override
     public long lagBytes() {
-        return total.footprint();
+        return total.footprint() - (parked == null ? 0 : parked.sum.footprint());
     }
 
     @Override
     public long firstPosition() {
-        return oldest().headPosition();
+        return Math.min(oldest().headPosition(), parked == null ? PagedPositions.NONE : parked.firstPosition());
     }
 
     @Override
@@ -141,6 +144,41 @@ public final class PriorityBacklog implements Backlog {
         sequenceOf(entry.priority()).insert(entry);
     }
 
+    @Override
+    public void restoreParked(QueueEntry entry) {
+        markSeen(entry);
+        if (parked == null) {
+            parked = new ParkedMessages(storage, total, this::sequenceOf);
+        }
+        parked.add(entry);
+    }
+
+    @Override
+    public void unpark(long position) {
+        if (parked != null) {
+            parked.release(position);
+        }
+    }
+
+    /** Makes the oldest parked message the head, if it would be that without its delay. The caller drops the head. */
+    public void unparkHead() {
+        if (parked != null && parked.sum.count > 0) {
+            PagedSequence next = next();
+            if (next.isEmpty() || (next == parked.firstSequence() && parked.firstPosition() < next.headPosition())) {
+                parked.release(parked.firstPosition());
+            }
+        }
+    }
+
+    public int parkedCount() {
+        return parked == null ? 0 : parked.sum.count;
+    }
+
+    @Override
+    public Parked parked() {
+        return new Parked(parkedCount(), parkedCount(), 0);
+    }
+
     /** Notes that a message has passed straight through to a consumer. */
     public void passed(QueueEntry entry) {
         sequenceOf(entry.priority()).passed(entry);
@@ -162,6 +200,7 @@ public final class PriorityBacklog implements Backlog {
 
     @Override
     public @Nullable QueueEntry remove(LogListener.Stored stored) {
+        unpark(stored.position());
         PagedSequence sequence = byLevel[levelOf(stored.message().header().priority())];
         QueueEntry entry = sequence == null || stored.death() != null ? null : sequence.remove(stored);
         if (entry != null) {
@@ -173,11 +212,15 @@ public final class PriorityBacklog implements Backlog {
     @Override
     public void forEachHeld(Consumer<QueueEntry> visitor) {
         sequences.forEach(sequence -> sequence.forEachHeld(visitor));
+        if (parked != null) {
+            parked.forEachHeld(visitor);
+        }
     }
 
     @Override
     public void clear(Consumer<QueueEntry> held) {
         while (total.count > 0) {
+            unparkHead();
             next().clear(held);
         }
     }
@@ -243,7 +286,7 @@ public final class PriorityBacklog implements Backlog {
 
     /** Each sequence with messages gets an equal share of what the queue may keep in memory. */
     public long share(long keepBytes) {
-        int inUse = 0;
+        int inUse = Integer.signum(parkedCount());
         for (PagedSequence sequence : sequences) {
             inUse += sequence.isEmpty() ? 0 : 1;
         }
@@ -255,6 +298,9 @@ public final class PriorityBacklog implements Backlog {
         long share = share(keepBytes);
         for (PagedSequence sequence : sequences) {
             sequence.pageOut(share);
+        }
+        if (parked != null) {
+            parked.pageOut(share);
         }
     }
 
@@ -299,13 +345,14 @@ public final class PriorityBacklog implements Backlog {
      */
     @Override
     public long noteSeen(boolean hasUnacknowledged, long nextPosition) {
+        boolean hasOutside = hasUnacknowledged || parkedCount() > 0;
         if (!isQuorum && byLevel.length > 1) {
-            return hasUnacknowledged ? Long.MAX_VALUE : noteSeenByPriority(nextPosition);
+            return hasOutside ? Long.MAX_VALUE : noteSeenByPriority(nextPosition);
         }
         PagedSequence urgent = byLevel[byLevel.length - 1];
         if (urgent == null) {
             return lowest.seen;
-        } else if (hasUnacknowledged) {
+        } else if (hasOutside) {
             return Math.max(lowest.seen, urgent.seen);
         }
         return Math.max(lowest.seen, urgent.headPosition() <= uncountedReturn ? uncountedReturn : -1);

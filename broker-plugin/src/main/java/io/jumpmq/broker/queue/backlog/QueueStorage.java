@@ -140,10 +140,10 @@ public final class QueueStorage {
         }
     }
 
-    /** A delivered message is ready again. A quorum queue keeps its delivery count in the log. */
-    public void requeued(QueueEntry entry, boolean failed) {
+    /** A delivered message is ready again. If it has a new delivery count that matters, the log keeps that. */
+    public void requeued(QueueEntry entry, boolean isCounted) {
         mayPageOut = true;
-        if (failed && isQuorum && entry.logged) {
+        if (isCounted && entry.logged) {
             log.returned(entry);
         }
     }
@@ -252,7 +252,7 @@ public final class QueueStorage {
         countPagedOut(1, entry.bodyBytes(), entry.persistent, part);
     }
 
-    private void countPagedOut(int count, long bytes, boolean arePersistent, Sum.PagedOut part) {
+    void countPagedOut(int count, long bytes, boolean arePersistent, Sum.PagedOut part) {
         pagedOut.add(count, bytes);
         part.add(count, bytes);
         if (arePersistent) {

@@ -9,6 +9,8 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -23,6 +25,7 @@ public final class Deliveries implements Claimable {
     private final UnackedMessages unacked;
     private final Consumers consumers;
     private final DeadLettering deadLetters;
+    private final Retries retries;
     private final QueueStorage storage;
     private final QueueCounters counters;
 
@@ -32,6 +35,7 @@ public final class Deliveries implements Claimable {
             UnackedMessages unacked,
             Consumers consumers,
             DeadLettering deadLetters,
+            Retries retries,
             QueueStorage storage,
             QueueCounters counters) {
         this.ready = ready;
@@ -39,6 +43,7 @@ public final class Deliveries implements Claimable {
         this.unacked = unacked;
         this.consumers = consumers;
         this.deadLetters = deadLetters;
+        this.retries = retries;
         this.storage = storage;
         this.counters = counters;
     }
@@ -81,15 +86,23 @@ public final class Deliveries implements Claimable {
     private Delivery handOut(QueueEntry entry, @Nullable QueueConsumer consumer, boolean noAck) {
         if (entry.redelivered()) {
             counters.redelivered++;
+            retries.recall(entry);
         }
         ready.markSeen(entry);
         int attempt = 0;
         if (noAck) {
-            storage.consumed(entry);
+            consumed(entry);
         } else {
             attempt = hold(entry, consumer);
         }
         return entry.delivery(attempt);
+    }
+
+    private void consumed(QueueEntry entry) {
+        storage.consumed(entry);
+        if (entry.redelivered()) {
+            retries.forget(entry);
+        }
     }
 
     /** Keeps an entry until it is settled, and returns the attempt. The consumer is null if it counts against no prefetch limit. */
@@ -122,7 +135,11 @@ public final class Deliveries implements Claimable {
     @Override
     public int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer) {
         QueueEntry entry = ready.remove(stored);
-        return entry == null ? Resumed.REFUSED : hold(entry, consumer);
+        if (entry == null) {
+            return Resumed.REFUSED;
+        }
+        retries.recall(entry);
+        return hold(entry, consumer);
     }
 
     @Override
@@ -148,7 +165,7 @@ public final class Deliveries implements Claimable {
         QueueEntry entry = take(delivery);
         if (entry != null) {
             counters.acknowledged++;
-            storage.consumed(entry);
+            consumed(entry);
         }
         deliverAfter(delivery, entry, nowMillis);
     }
@@ -181,24 +198,27 @@ public final class Deliveries implements Claimable {
         }
     }
 
-    /**
-     * Puts messages back in their places, and delivers only once all are there.
-     *
-     * @param failed whether the deliveries count towards the limit
-     */
-    public void requeue(List<Delivery> deliveries, boolean failed, long deliveryLimit, long nowMillis) {
+    /** Rejects a message that is ready or unsettled. Returns false if it is neither. */
+    public boolean skip(LogListener.Stored stored, long nowMillis) {
+        int attempt = unacked.attemptAt(stored.position());
+        QueueEntry entry = attempt == 0
+                ? ready.remove(stored)
+                : take(new Delivery(stored.message(), stored.position(), attempt, 0, 0));
+        if (entry != null) {
+            deadLetters.die(entry, DeathReason.REJECTED);
+            deliverReady(nowMillis);
+        }
+        return entry != null;
+    }
+
+    /** Puts messages back in their places, and delivers only once all are there. */
+    public void requeue(List<Delivery> deliveries, Settlement how, long deliveryLimit, long nowMillis) {
         for (Delivery delivery : deliveries) {
+            QueueEntry held = unacked.get(delivery.position(), delivery.attempt());
+            boolean wasFetched = held != null && held.consumer == null;
             QueueEntry entry = take(delivery);
-            if (entry == null) {
-                continue;
-            }
-            entry.acquiredCount = Math.max(0, entry.acquiredCount) + 1;
-            entry.deliveryCount += failed ? 1 : 0;
-            if (entry.deliveryCount > deliveryLimit) {
+            if (entry != null && !retries.restore(entry, how, wasFetched, deliveryLimit, nowMillis)) {
                 deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);
-            } else {
-                ready.restore(entry);
-                storage.requeued(entry, failed);
             }
         }
         feed.dropOverflow();

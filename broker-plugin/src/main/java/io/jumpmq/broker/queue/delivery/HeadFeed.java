@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,7 @@ public final class HeadFeed implements Feed {
     @Override
     public void dropOverflow() {
         while (limits.requireDrop(ready.count(), ready.bytes())) {
+            ready.unparkHead();
             if (ready.head() == null) {
                 load(ready.next(), deadLetters.isBehind());
                 return;
@@ -83,7 +85,8 @@ public final class HeadFeed implements Feed {
 
     @Override
     public @Nullable QueueConsumer passThrough(QueueEntry entry) {
-        QueueConsumer consumer = ready.count() == 0 && !ready.isGated(entry.position()) ? consumers.next(entry) : null;
+        QueueConsumer consumer =
+                ready.count() == ready.parkedCount() && !ready.isGated(entry.position()) ? consumers.next(entry) : null;
         if (consumer != null) {
             ready.passed(entry);
         }
@@ -152,7 +155,11 @@ public final class HeadFeed implements Feed {
     }
 
     private void load(PagedSequence sequence, boolean accumulates) {
-        long outstanding = unacked.bytes() + storage.headerBytes() + deadLetters.indexBytes() + sequence.nextBytes();
+        long outstanding = unacked.bytes()
+                + storage.headerBytes()
+                + deadLetters.indexBytes()
+                + (long) ready.parkedCount() * Retries.KEY_BYTES
+                + sequence.nextBytes();
         sequence.load(Pager.MAX_LOAD_MESSAGES, ready.share(output.keepBytes()), accumulates ? outstanding : 0);
     }
 }

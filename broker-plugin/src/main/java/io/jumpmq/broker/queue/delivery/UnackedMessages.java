@@ -59,6 +59,12 @@ public final class UnackedMessages {
         return attempts[at] == attempt ? entries[at] : null;
     }
 
+    /** The attempt in which the message at a position was handed out; 0 if it is not there. */
+    public int attemptAt(long position) {
+        int at = find(position);
+        return entries[at] == null ? 0 : attempts[at];
+    }
+
     /** Takes a message out; null as with {@link #get}. */
     @Nullable QueueEntry take(long position, int attempt) {
         int at = find(position);

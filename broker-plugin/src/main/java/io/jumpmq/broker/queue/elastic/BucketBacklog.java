@@ -22,15 +22,20 @@ public final class BucketBacklog implements Backlog {
     final BucketPaging paging;
     final BucketLoads loads;
     final KeySpread keys;
+    final MessageKeys messageKeys;
     final TrafficMeter meter;
     final ArrivalTimes arrivals = new ArrivalTimes();
     private final Sum total = new Sum();
 
+    /** The time of the current call, if that may deliver. */
+    long nowMillis;
+
     public BucketBacklog(ElasticSettings settings, QueueStorage storage, QueueOutput output) {
-        this.buckets = new Buckets(settings);
+        this.messageKeys = new MessageKeys(settings);
+        this.buckets = new Buckets(settings, new ParkedKeys(messageKeys, this::move));
         this.members = new ElasticMembers(settings, buckets, storage.log(), output);
         this.pager = new Pager(0, storage, total);
-        this.paging = new BucketPaging(buckets, pager);
+        this.paging = new BucketPaging(buckets, pager, storage.log().loads());
         this.loads = new BucketLoads(buckets, paging, pager, output);
         this.keys = new KeySpread(settings, output::report);
         this.meter = new TrafficMeter(settings.buckets(), members.roster::measured);
@@ -63,18 +68,19 @@ public final class BucketBacklog implements Backlog {
 
     @Override
     public @Nullable QueueEntry head() {
-        BucketLine oldest = buckets.oldest();
+        MessageLine oldest = buckets.oldest();
         return oldest == null ? null : oldest.head();
     }
 
     @Override
     public long firstPosition() {
-        return buckets.byAge.firstPosition();
+        return buckets.firstPosition();
     }
 
     @Override
     public QueueEntry newEntry(
             Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis) {
+        this.nowMillis = nowMillis;
         arrivals.note(position, nowMillis);
         int bucket = keys.bucketOf(message, nowMillis);
         meter.count(bucket, nowMillis);
@@ -83,10 +89,10 @@ public final class BucketBacklog implements Backlog {
 
     @Override
     public void append(QueueEntry entry) {
-        BucketLine line = buckets.line(entry.bucket());
+        MessageLine line = buckets.line(entry.bucket()).shared;
         total.add(1, entry.bodyBytes());
         paging.hold(line, (BucketEntry) entry);
-        buckets.changed(line, 1);
+        buckets.changed(line);
     }
 
     @Override
@@ -94,14 +100,55 @@ public final class BucketBacklog implements Backlog {
         append(entry);
     }
 
+    @Override
+    public void restoreBehind(QueueEntry entry) {
+        restore(entry);
+        buckets.sendBehind(buckets.line(entry.bucket()));
+    }
+
+    @Override
+    public long keyId(Message message, long position) {
+        return messageKeys.hashOf(message);
+    }
+
+    @Override
+    public byte[] keyOf(Message message) {
+        return messageKeys.bytesOf(message);
+    }
+
+    @Override
+    public void park(long keyId) {
+        buckets.park(keyId);
+    }
+
+    @Override
+    public void unpark(long keyId) {
+        buckets.unpark(keyId);
+    }
+
+    private void move(KeyLine line, BucketEntry entry) {
+        paging.park(line, entry);
+    }
+
+    @Override
+    public Parked parked() {
+        return buckets.parked.figures();
+    }
+
     /** Removes a line's oldest message, which must be in memory. */
-    BucketEntry take(BucketLine line) {
+    BucketEntry take(MessageLine line) {
         return removed(line, Objects.requireNonNull(line.remove(line.headPosition())));
     }
 
     @Override
     public @Nullable QueueEntry remove(LogListener.Stored stored) {
-        BucketLine line = buckets.line(stored.bucket());
+        BucketLine bucket = buckets.line(stored.bucket());
+        KeyLine own = bucket.lineOf(messageKeys.hashOf(stored.message()));
+        QueueEntry entry = own == null ? null : remove(own, stored);
+        return entry == null ? remove(bucket.shared, stored) : entry;
+    }
+
+    private @Nullable QueueEntry remove(MessageLine line, LogListener.Stored stored) {
         paging.pageIn(line, stored);
         BucketEntry entry = line.remove(stored.position());
         if (entry == null) {
@@ -111,26 +158,25 @@ public final class BucketBacklog implements Backlog {
         return removed(line, entry);
     }
 
-    private BucketEntry removed(BucketLine line, BucketEntry entry) {
+    private BucketEntry removed(MessageLine line, BucketEntry entry) {
         total.add(-1, -entry.bodyBytes());
         paging.release(entry);
-        buckets.changed(line, -1);
+        buckets.changed(line);
         return entry;
     }
 
     @Override
     public void forEachHeld(Consumer<QueueEntry> visitor) {
-        buckets.forEach(line -> line.forEachInMemory(visitor));
+        buckets.forEach(bucket -> bucket.lines().forEach(line -> line.forEachInMemory(visitor)));
     }
 
     @Override
     public void clear(Consumer<QueueEntry> held) {
-        buckets.forEach(line -> {
-            int count = line.count();
+        buckets.forEach(bucket -> bucket.lines().forEach(line -> {
             line.drainMemory(held);
             line.pagedOut.clear();
-            buckets.changed(line, -count);
-        });
+            buckets.changed(line);
+        }));
         paging.clear();
         total.add(-total.count, -total.bytes);
     }
@@ -166,7 +212,7 @@ public final class BucketBacklog implements Backlog {
     public long noteSeen(boolean hasUnacknowledged, long nextPosition) {
         long[] seen = {-1};
         buckets.forEach(line -> {
-            if (line.unsettled() > 0 || line.headPosition() <= line.seen) {
+            if (line.unsettled() > 0 || line.lines().stream().anyMatch(one -> one.headPosition() <= line.seen)) {
                 seen[0] = Math.max(seen[0], line.seen);
             }
         });

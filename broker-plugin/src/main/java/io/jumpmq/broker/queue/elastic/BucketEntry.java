@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A message in an elastic queue. */
 final class BucketEntry extends QueueEntry {
-    private final int bucket;
+    private final char bucket;
     private final @Nullable Stamp stamp;
 
     /** While it is ready: the next message in memory of its {@link BucketLine}. */
@@ -16,10 +16,13 @@ final class BucketEntry extends QueueEntry {
     /** While it is unsettled: whether its bucket's holder has it. */
     boolean isWithHolder;
 
+    /** While it is unsettled: the low bits of the time of its delivery. More would make the entry larger. */
+    int deliveredMillis;
+
     BucketEntry(Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, int bucket) {
         super(message, position, expiresAtMillis, 0);
         this.stamp = stamp;
-        this.bucket = bucket;
+        this.bucket = (char) bucket;
     }
 
     @Override

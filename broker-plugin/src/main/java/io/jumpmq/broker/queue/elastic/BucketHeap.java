@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue.elastic;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 
-/** Buckets ordered by the position of their oldest message. Adding, moving and removing any bucket cost O(log n). */
+/** Buckets ordered by a position, or by their rank. Adding, moving and removing any bucket cost O(log n). */
 public final class BucketHeap {
     /** In place of a bucket. */
     public static final int NONE = -1;
@@ -34,6 +34,15 @@ public final class BucketHeap {
     /** The lowest position; {@link PositionLine#NONE} if the heap is empty. */
     public long firstPosition() {
         return size == 0 ? PositionLine.NONE : positions[0];
+    }
+
+    /** The highest position; -1 if the heap is empty. Costs O(n). */
+    long lastPosition() {
+        long last = -1;
+        for (int leaf = size / 2; leaf < size; leaf++) {
+            last = Math.max(last, positions[leaf]);
+        }
+        return last;
     }
 
     /** The bucket with the lowest position among those that pass a test, or {@link #NONE}. Costs O(1) for each that fails. */

@@ -2,21 +2,32 @@ package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
-import java.util.function.Consumer;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One bucket of an elastic queue: its ready messages in the order of their positions, and its unsettled deliveries. */
+/**
+ * One bucket of an elastic queue: its ready messages, and its unsettled deliveries. It delivers the oldest message of
+ * its shared line and of the lines of its resumed keys.
+ */
 final class BucketLine {
     final int number;
-    final PositionLine pagedOut = new PositionLine();
 
-    // The ready messages in memory, linked by ascending position.
-    private @Nullable BucketEntry first;
-    private @Nullable BucketEntry last;
-    private int inMemory;
+    /** Every message enters here. */
+    final MessageLine shared = new MessageLine(this);
 
-    /** The message inserted last. Loads and requeues insert in ascending order, so the next search starts here. */
-    private @Nullable BucketEntry inserted;
+    /** Null unless one of its keys has a line of its own. */
+    @Nullable KeyLines keys;
+
+    /** How many parked keys have no line of their own, and so stop the whole bucket. */
+    int blockingKeys;
+
+    /** The part of {@link #count} that its owner's counts include. */
+    int counted;
+
+    // See BucketRanks.
+    long rank;
+    long rankedHead = PositionLine.NONE;
 
     private @Nullable QueueConsumer holder;
     private int heldByHolder;
@@ -33,17 +44,8 @@ final class BucketLine {
     /** Messages up to this position may have been delivered before. */
     long seen = -1;
 
-    /** The position of a message that cannot be read, and at which the line stops. */
-    long stopsAt = -1;
-
     /** Its owner's heap that it is in, while it is deliverable. */
     @Nullable BucketHeap heap;
-
-    /** Whether {@link Buckets} has it among the lines with messages in memory. */
-    boolean isResident;
-
-    /** The number of the last load that asked for its messages. */
-    long lastLoad = -1;
 
     BucketLine(int number) {
         this.number = number;
@@ -51,84 +53,43 @@ final class BucketLine {
 
     // Ready messages.
 
+    /** Without those of parked keys. */
     int count() {
-        return inMemory + pagedOut.size();
+        return shared.count() + (keys == null ? 0 : keys.resumedMessages);
     }
 
-    /** {@link PositionLine#NONE} if the line is empty. */
+    int parkedCount() {
+        return keys == null ? 0 : keys.parkedMessages;
+    }
+
+    /** The line with the next message. */
+    MessageLine front() {
+        return keys == null || keys.resumed.isEmpty() || shared.headPosition() < keys.resumed.firstKey()
+                ? shared
+                : keys.resumed.firstEntry().getValue();
+    }
+
+    /** The position of the next message; {@link PositionLine#NONE} if there is none. */
     long headPosition() {
-        return first == null ? pagedOut.first() : Math.min(first.position(), pagedOut.first());
+        return front().headPosition();
     }
 
-    /** The oldest message; null if there is none, or it is paged out. */
-    @Nullable BucketEntry head() {
-        return first != null && first.position() < pagedOut.first() ? first : null;
+    /** Whether it delivers nothing, because of an unreadable message or a blocking key. */
+    boolean isStopped() {
+        MessageLine front = front();
+        return blockingKeys > 0 || front.headPosition() == front.stopsAt;
     }
 
-    /** Whether the oldest message is paged out and can be read. */
-    boolean needsLoad() {
-        return pagedOut.size() > 0 && head() == null && pagedOut.first() != stopsAt;
+    /** A copy of the list of all its lines. */
+    List<MessageLine> lines() {
+        return keys == null
+                ? List.of(shared)
+                : Stream.concat(Stream.of(shared), keys.byHash.values().stream())
+                        .toList();
     }
 
-    void insert(BucketEntry entry) {
-        long position = entry.position();
-        BucketEntry before = last != null && last.position() < position ? last : before(position);
-        if (before == null) {
-            entry.next = first;
-            first = entry;
-        } else {
-            entry.next = before.next;
-            before.next = entry;
-        }
-        if (entry.next == null) {
-            last = entry;
-        } else {
-            inserted = entry;
-        }
-        inMemory++;
-    }
-
-    /** Removes a message from memory; null if it is not there. */
-    @Nullable BucketEntry remove(long position) {
-        BucketEntry before = before(position);
-        BucketEntry entry = before == null ? first : before.next;
-        if (entry == null || entry.position() != position) {
-            return null;
-        } else if (before == null) {
-            first = entry.next;
-        } else {
-            before.next = entry.next;
-        }
-        last = last == entry ? before : last;
-        inserted = inserted == entry ? null : inserted;
-        entry.next = null;
-        inMemory--;
-        return entry;
-    }
-
-    /** The last message in memory below a position. */
-    private @Nullable BucketEntry before(long position) {
-        BucketEntry found = inserted != null && inserted.position() < position ? inserted : null;
-        for (BucketEntry next = found == null ? first : found.next;
-                next != null && next.position() < position;
-                next = next.next) {
-            found = next;
-        }
-        return found;
-    }
-
-    void forEachInMemory(Consumer<? super BucketEntry> visitor) {
-        for (BucketEntry entry = first; entry != null; entry = entry.next) {
-            visitor.accept(entry);
-        }
-    }
-
-    /** Removes the messages in memory, the oldest first. */
-    void drainMemory(Consumer<? super BucketEntry> taker) {
-        for (BucketEntry entry = first; entry != null; entry = first) {
-            remove(entry.position());
-            taker.accept(entry);
-        }
+    @Nullable KeyLine lineOf(long keyHash) {
+        return keys == null ? null : keys.byHash.get(keyHash);
     }
 
     // Unsettled deliveries.

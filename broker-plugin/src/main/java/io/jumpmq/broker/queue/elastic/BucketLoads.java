@@ -25,10 +25,10 @@ final class BucketLoads {
     /** The positions of one load, each line's in ascending order. */
     private static final class Load {
         final long number;
-        final List<BucketLine> lines = new ArrayList<>();
+        final List<MessageLine> lines = new ArrayList<>();
 
         /** By index into {@link #positions}, the line. */
-        final List<BucketLine> lineAt = new ArrayList<>();
+        final List<MessageLine> lineAt = new ArrayList<>();
 
         /** The members that it serves, each with the index of its first position. */
         final Map<ElasticMember, Integer> starts = new LinkedHashMap<>();
@@ -43,8 +43,19 @@ final class BucketLoads {
             return lineAt.size();
         }
 
+        /** Adds the next messages of a bucket, in equal parts from the lines that it delivers from. */
+        void add(BucketLine bucket, int depth) {
+            KeyLines keys = bucket.keys;
+            int part = keys == null ? depth : Math.max(1, depth / (1 + keys.resumed.size()));
+            add(bucket.front(), part);
+            if (keys != null && depth > 1) {
+                add(bucket.shared, part);
+                keys.resumed.values().stream().limit(depth - 1).forEach(line -> add(line, part));
+            }
+        }
+
         /** Adds the first messages of a line, unless its head is in memory or already asked for. */
-        void add(BucketLine line, int depth) {
+        void add(MessageLine line, int depth) {
             if (line.lastLoad != number && line.needsLoad()) {
                 line.lastLoad = number;
                 lines.add(line);
@@ -165,9 +176,14 @@ final class BucketLoads {
     }
 
     private void addOldest(Load next, int count) {
-        int depth = Math.max(1, count / Math.max(1, buckets.byAge.size()));
+        int depth = Math.max(1, count / Math.max(1, buckets.byAge.size() + buckets.parked.byAge.size()));
         if (fetched != null) {
             next.add(fetched, depth);
+        }
+        if (wantsOldest) {
+            buckets.parked.byAge.headMap(buckets.byAge.firstPosition()).values().stream()
+                    .limit(count)
+                    .forEach(line -> next.add(line, depth));
         }
         int[] visited = {0};
         buckets.byAge.visit(bucket -> {
@@ -189,8 +205,8 @@ final class BucketLoads {
             member.pagedOut.visit(bucket -> {
                 BucketLine line = buckets.line(bucket);
                 int taken = next.size() - start;
-                boolean isWanted = taken + inMemory.size() < share
-                        || (taken < share && line.headPosition() < inMemory.firstPosition());
+                boolean isWanted =
+                        taken + inMemory.size() < share || (taken < share && line.rank < inMemory.firstPosition());
                 if (isWanted) {
                     next.add(line, depth);
                 }
@@ -207,7 +223,7 @@ final class BucketLoads {
         for (Pager.Page page : pager.pages(loaded)) {
             paging.loaded(asked.lineAt.get(reached++), page);
         }
-        asked.lines.forEach(buckets::place);
+        asked.lines.forEach(buckets::changed);
         for (Map.Entry<ElasticMember, Integer> start : asked.starts.entrySet()) {
             buckets.wake(start.getKey());
             if (start.getValue() >= reached) {

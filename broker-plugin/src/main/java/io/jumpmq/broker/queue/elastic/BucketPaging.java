@@ -15,7 +15,7 @@ final class BucketPaging {
     private static final long UNKNOWN = Long.MIN_VALUE;
 
     /** A message in memory, with the number of messages before it in its line. */
-    private record Resident(BucketEntry entry, int depth, Share share) {}
+    private record Resident(MessageLine line, BucketEntry entry, int depth, Share share) {}
 
     /** The bytes that one member has in memory. */
     private static final class Share {
@@ -29,6 +29,7 @@ final class BucketPaging {
 
     private final Buckets buckets;
     private final Pager pager;
+    private final boolean canLoad;
 
     /** The footprint of the ready messages in memory. */
     private long residentBytes;
@@ -40,15 +41,25 @@ final class BucketPaging {
     private long oldestPosition = -1;
     private long oldestExpiryMillis;
 
-    BucketPaging(Buckets buckets, Pager pager) {
+    BucketPaging(Buckets buckets, Pager pager, boolean canLoad) {
+        this.canLoad = canLoad;
         this.buckets = buckets;
         this.pager = pager;
     }
 
     /** Puts a message that is in memory into its line. */
-    void hold(BucketLine line, BucketEntry entry) {
+    void hold(MessageLine line, BucketEntry entry) {
         buckets.insert(line, entry);
         residentBytes += entry.footprint();
+    }
+
+    /** Takes a message from the shared line. Only a parked key's first message stays in memory. */
+    void park(KeyLine line, BucketEntry entry) {
+        if (canLoad && entry.position() > line.headPosition()) {
+            pageOut(line, entry);
+        } else {
+            buckets.insert(line, entry);
+        }
     }
 
     /** A message that was in memory has left its line. */
@@ -78,19 +89,20 @@ final class BucketPaging {
         if (residentBytes <= keepBytes) {
             return;
         }
-        List<BucketLine> lines = buckets.takeResident();
+        List<MessageLine> lines = buckets.takeResident();
         Map<@Nullable ElasticMember, Share> shares = new HashMap<>();
         List<Resident> residents = new ArrayList<>();
-        List<BucketEntry> leaving = new ArrayList<>();
-        for (BucketLine line : lines) {
-            Share share = shares.computeIfAbsent(buckets.ownerOf(line), owner -> new Share());
+        List<Resident> leaving = new ArrayList<>();
+        for (MessageLine line : lines) {
+            Share share = shares.computeIfAbsent(buckets.ownerOf(line.bucket), owner -> new Share());
             int before = residents.size();
             line.drainMemory(entry -> {
-                if (entry.position() > line.pagedOut.first()) {
-                    leaving.add(entry);
+                Resident resident = new Resident(line, entry, residents.size() - before, share);
+                if (entry.position() > line.pagedOut.first() || (line instanceof KeyLine key && key.isParked)) {
+                    leaving.add(resident);
                 } else {
                     share.wanted += entry.footprint();
-                    residents.add(new Resident(entry, residents.size() - before, share));
+                    residents.add(resident);
                 }
             });
         }
@@ -99,14 +111,14 @@ final class BucketPaging {
         for (Resident resident : residents) {
             resident.share.kept += resident.entry.footprint();
             if (resident.share.kept <= level) {
-                buckets.insert(buckets.line(resident.entry.bucket()), resident.entry);
+                buckets.insert(resident.line, resident.entry);
             } else {
-                leaving.add(resident.entry);
+                leaving.add(resident);
             }
         }
-        leaving.sort(Comparator.comparingLong(QueueEntry::position));
-        leaving.forEach(this::pageOut);
-        lines.forEach(buckets::place);
+        leaving.sort(Comparator.comparingLong(resident -> resident.entry.position()));
+        leaving.forEach(resident -> pageOut(resident.line, resident.entry));
+        lines.forEach(buckets::changed);
     }
 
     /** The most that each member may keep so that all together keep at most {@code bytes}. */
@@ -126,14 +138,14 @@ final class BucketPaging {
         return bytes;
     }
 
-    private void pageOut(BucketEntry entry) {
+    private void pageOut(MessageLine line, BucketEntry entry) {
         earliestExpiryMillis =
                 Math.min(pager.count() == 0 ? QueueEntry.NEVER : earliestExpiryMillis, entry.expiresAtMillis());
-        if (entry.position() == buckets.byAge.firstPosition()) {
+        if (entry.position() == buckets.firstPosition()) {
             oldestPosition = entry.position();
             oldestExpiryMillis = entry.expiresAtMillis();
         }
-        buckets.line(entry.bucket()).pagedOut.add(entry.position());
+        line.pagedOut.add(entry.position());
         release(entry);
         pager.pageOut(entry);
     }
@@ -142,10 +154,11 @@ final class BucketPaging {
     void recover(LogListener.Recovered found) {
         found.ready().forEach(pager::recover);
         found.buckets()
-                .forEach((position, bucket) -> buckets.line(bucket).pagedOut.add(position));
+                .forEach((position, bucket) ->
+                        buckets.line(bucket).shared.pagedOut.add(position));
         buckets.forEach(line -> {
             line.seen = Math.min(found.seen(), found.last());
-            buckets.changed(line, line.count());
+            buckets.place(line);
         });
         earliestExpiryMillis = UNKNOWN;
     }
@@ -153,21 +166,21 @@ final class BucketPaging {
     // In. The caller places the line afterwards. A message that is not paged out is ignored: it was purged or claimed
     // meanwhile.
 
-    void pageIn(BucketLine line, LogListener.Stored stored) {
+    void pageIn(MessageLine line, LogListener.Stored stored) {
         if (!line.pagedOut.remove(stored.position())) {
             return;
         }
         BucketEntry entry = new BucketEntry(
-                stored.message(), stored.position(), stored.expiresAtMillis(), stored.stamp(), line.number);
+                stored.message(), stored.position(), stored.expiresAtMillis(), stored.stamp(), line.bucket.number);
         pager.pageIn(stored, entry);
-        if (entry.position() <= line.seen) {
+        if (entry.position() <= line.bucket.seen) {
             entry.markPossiblyAcquired();
         }
         hold(line, entry);
     }
 
     /** Takes the log's answer for one message. Without the message, its line stops there or goes on without it. */
-    void loaded(BucketLine line, Pager.Page page) {
+    void loaded(MessageLine line, Pager.Page page) {
         if (page.stored() != null) {
             pageIn(line, page.stored());
         } else if (page.stops() && line.pagedOut.first() == page.position()) {
@@ -175,7 +188,7 @@ final class BucketPaging {
             pager.stop();
         } else if (!page.stops() && line.pagedOut.remove(page.position())) {
             pager.skip(page.bodyBytes());
-            buckets.changed(line, -1);
+            buckets.changed(line);
         }
     }
 

@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.ring.hash.ElasticHash;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,12 +21,14 @@ import org.jspecify.annotations.Nullable;
  * <p>With {@link Balance#FREE}, a line's owner is its holder's member, or else the {@link #pool}.
  */
 final class Buckets {
-    /** The lines that have ready messages. */
+    /** The lines that have ready messages of keys that are not parked. */
     final BucketHeap byAge;
 
     /** Stands for all members: any of them may take a line from its heaps. */
     final ElasticMember pool;
 
+    final ParkedKeys parked;
+    private final BucketRanks ranks;
     private final int[] heapSlots;
 
     /** Each is created with its first message. */
@@ -37,19 +40,21 @@ final class Buckets {
     private final ArrayDeque<ElasticMember> awake = new ArrayDeque<>();
 
     /** All lines with messages in memory, and some that had any. */
-    private List<BucketLine> resident = new ArrayList<>();
+    private List<MessageLine> resident = new ArrayList<>();
 
     private long gate = Backlog.NO_GATE;
     private int limit;
     private boolean isFree;
     private int busyMembers;
 
-    Buckets(ElasticSettings settings) {
+    Buckets(ElasticSettings settings, ParkedKeys parked) {
+        this.parked = parked;
         this.lines = new BucketLine[settings.buckets()];
         this.owners = new ElasticMember[settings.buckets()];
         this.byAge = new BucketHeap(new int[settings.buckets()]);
         this.heapSlots = new int[settings.buckets()];
         this.pool = new ElasticMember("", heapSlots);
+        this.ranks = new BucketRanks(pool);
         adopt(settings);
     }
 
@@ -93,8 +98,20 @@ final class Buckets {
     }
 
     /** The line with the oldest ready message. */
-    @Nullable BucketLine oldest() {
-        return byAge.isEmpty() ? null : lines[byAge.first()];
+    @Nullable MessageLine oldest() {
+        if (!parked.byAge.isEmpty() && parked.byAge.firstKey() < byAge.firstPosition()) {
+            return parked.byAge.firstEntry().getValue();
+        }
+        return byAge.isEmpty() ? null : line(byAge.first()).front();
+    }
+
+    /** The position of that message, or {@link PositionLine#NONE}. */
+    long firstPosition() {
+        return Math.min(byAge.firstPosition(), parked.byAge.isEmpty() ? PositionLine.NONE : parked.byAge.firstKey());
+    }
+
+    BucketLine lineOfKey(long hash) {
+        return line(ElasticHash.bucket(hash, lines.length));
     }
 
     /** Visits the lines that exist. Another thread may call this for statistics. */
@@ -116,7 +133,7 @@ final class Buckets {
         QueueConsumer consumer = owner == null ? null : owner.active;
         boolean isOpen =
                 owner == pool ? line.unsettled() == 0 : consumer != null && line.isOpenTo(consumer, position, limit);
-        return isOpen && !isGated(position) ? owner : null;
+        return isOpen && !isGated(position) && !line.isStopped() ? owner : null;
     }
 
     /** The first of the member's and the pool's lines that are in memory; there must be one. */
@@ -130,7 +147,7 @@ final class Buckets {
     }
 
     /** Puts a ready message into memory. It does not count as a change: a loaded message was in its line before. */
-    void insert(BucketLine line, BucketEntry entry) {
+    void insert(MessageLine line, BucketEntry entry) {
         line.insert(entry);
         if (!line.isResident) {
             line.isResident = true;
@@ -139,17 +156,50 @@ final class Buckets {
     }
 
     /** Returns the lines that may have messages in memory, and forgets them: the caller drains them all. */
-    List<BucketLine> takeResident() {
-        List<BucketLine> taken = resident;
+    List<MessageLine> takeResident() {
+        List<MessageLine> taken = resident;
         taken.forEach(line -> line.isResident = false);
         resident = new ArrayList<>();
         return taken;
     }
 
-    /** A line has gained so many ready messages, or lost them if that is negative. */
-    void changed(BucketLine line, int messages) {
-        recount(owners[line.number], line.count() - messages, line.count());
+    /** A line has gained or lost messages, or they have entered or left memory. */
+    void changed(MessageLine line) {
+        if (line instanceof KeyLine key) {
+            parked.changed(key);
+        }
+        place(line.bucket);
+    }
+
+    void park(long hash) {
+        BucketLine line = lineOfKey(hash);
+        parked.park(line, hash);
         place(line);
+    }
+
+    void unpark(long hash) {
+        BucketLine line = lineOfKey(hash);
+        long head = line.headPosition();
+        BucketLine unblocked = parked.unpark(line, hash);
+        ElasticMember owner = ownerOf(line);
+        if (owner != null && line.headPosition() < head) {
+            enter(line, null);
+            ranks.update(line, line.headPosition());
+            ranks.retry(line, owner, Math.max(1, busyMembers));
+        }
+        place(line);
+        if (unblocked != null) {
+            place(unblocked);
+        }
+    }
+
+    /** Lets the owner's other buckets go first. */
+    void sendBehind(BucketLine line) {
+        ElasticMember owner = ownerOf(line);
+        if (owner != null) {
+            ranks.last(line, owner);
+            place(line);
+        }
     }
 
     /** The number of an owner's ready messages in one line has changed. */
@@ -171,28 +221,36 @@ final class Buckets {
 
     /** Puts a line into the heaps that it belongs in, and wakes its owner if it is deliverable. */
     void place(BucketLine line) {
+        parked.clearHead(line);
+        recount(owners[line.number], line.counted, line.count());
+        line.counted = line.count();
         if (isFree) {
             QueueConsumer holder = line.holder();
             transfer(line, holder == null ? pool : ElasticMember.of(holder));
         }
         long head = line.headPosition();
+        ranks.update(line, head);
         BucketHeap heap = null;
         if (head == PositionLine.NONE) {
             byAge.remove(line.number);
         } else {
             byAge.put(line.number, head);
-            if (head != line.stopsAt && receiverOf(line, head) != null) {
+            if (receiverOf(line, head) != null) {
                 ElasticMember owner = Objects.requireNonNull(ownerOf(line));
-                heap = line.head() == null ? owner.pagedOut : owner.inMemory;
+                heap = line.front().head() == null ? owner.pagedOut : owner.inMemory;
                 wake(owner);
             }
         }
+        enter(line, heap);
+    }
+
+    private static void enter(BucketLine line, @Nullable BucketHeap heap) {
         if (line.heap != null && line.heap != heap) {
             line.heap.remove(line.number);
         }
         line.heap = heap;
         if (heap != null) {
-            heap.put(line.number, head);
+            heap.put(line.number, line.rank);
         }
     }
 

@@ -69,6 +69,7 @@ public final class ElasticFeed implements Feed {
         buckets.adopt(elastic);
         members.roster.adopt(elastic);
         ready.arrivals.start(nowMillis);
+        ready.nowMillis = nowMillis;
     }
 
     @Override
@@ -81,7 +82,7 @@ public final class ElasticFeed implements Feed {
     @Override
     public void dropOverflow() {
         while (limits.requireDrop(ready.count(), ready.bytes())) {
-            BucketLine oldest = buckets.oldest();
+            MessageLine oldest = buckets.oldest();
             if (oldest == null || oldest.head() == null) {
                 loads.supplyOldest(deadLetters.isBehind());
                 return;
@@ -93,7 +94,7 @@ public final class ElasticFeed implements Feed {
     @Override
     public void dropExpired(long nowMillis) {
         while (nextExpiryMillis() <= nowMillis) {
-            BucketLine oldest = Objects.requireNonNull(buckets.oldest());
+            MessageLine oldest = Objects.requireNonNull(buckets.oldest());
             if (oldest.head() == null) {
                 loads.supplyOldest(true);
                 return;
@@ -102,14 +103,14 @@ public final class ElasticFeed implements Feed {
         }
     }
 
-    private void drop(BucketLine line, DeathReason reason) {
+    private void drop(MessageLine line, DeathReason reason) {
         loads.tookOldest();
         deadLetters.die(ready.take(line), reason);
     }
 
     /** In the past if only a load can tell; never while no load can start. */
     private long nextExpiryMillis() {
-        BucketLine oldest = buckets.oldest();
+        MessageLine oldest = buckets.oldest();
         if (oldest == null) {
             return QueueEntry.NEVER;
         }
@@ -131,7 +132,7 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public @Nullable QueueConsumer passThrough(QueueEntry entry) {
-        return members.next(entry);
+        return buckets.parked.lineFor(buckets.line(entry.bucket()), entry) == null ? members.next(entry) : null;
     }
 
     @Override
@@ -139,6 +140,7 @@ public final class ElasticFeed implements Feed {
         if (isClosed) {
             return;
         }
+        ready.nowMillis = nowMillis;
         members.review(nowMillis);
         dropExpired(nowMillis);
         for (ElasticMember member = buckets.nextAwake(); member != null; member = buckets.nextAwake()) {
@@ -156,7 +158,8 @@ public final class ElasticFeed implements Feed {
         QueueConsumer consumer = members.withCapacity(member);
         boolean hasDelivered = false;
         for (; consumer != null && !member.inMemory.isEmpty(); consumer = members.withCapacity(member)) {
-            BucketLine line = buckets.nextFor(Objects.requireNonNull(ElasticMember.of(consumer)));
+            MessageLine line = buckets.nextFor(Objects.requireNonNull(ElasticMember.of(consumer)))
+                    .front();
             if (hasExpired(line, nowMillis)) {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
             } else if (consumer.takesTurn()) {
@@ -170,7 +173,7 @@ public final class ElasticFeed implements Feed {
         }
     }
 
-    private static boolean hasExpired(BucketLine line, long nowMillis) {
+    private static boolean hasExpired(MessageLine line, long nowMillis) {
         BucketEntry head = line.head();
         return head != null && head.expiresAtMillis() <= nowMillis;
     }
@@ -194,7 +197,8 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public @Nullable QueueEntry fetch(long nowMillis) {
-        BucketLine line = nextToFetch(nowMillis);
+        ready.nowMillis = nowMillis;
+        MessageLine line = nextToFetch(nowMillis);
         if (line == null || line.head() == null) {
             return null;
         }
@@ -204,22 +208,23 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public boolean awaitsLoad(boolean accumulates, long nowMillis) {
-        BucketLine line = nextToFetch(nowMillis);
+        MessageLine line = nextToFetch(nowMillis);
         if (line == null || line.head() != null) {
             return false;
         }
-        loads.supplyGet(line, accumulates);
+        loads.supplyGet(line.bucket, accumulates);
         return true;
     }
 
     /** The line with the oldest message among those without unsettled deliveries. */
-    private @Nullable BucketLine nextToFetch(long nowMillis) {
+    private @Nullable MessageLine nextToFetch(long nowMillis) {
         while (true) {
             int bucket = buckets.byAge.first(number -> {
                 BucketLine line = buckets.line(number);
-                return line.unsettled() == 0 && line.headPosition() != line.stopsAt;
+                return line.unsettled() == 0 && !line.isStopped();
             });
-            BucketLine line = bucket == BucketHeap.NONE ? null : buckets.line(bucket);
+            MessageLine line =
+                    bucket == BucketHeap.NONE ? null : buckets.line(bucket).front();
             if (line == null || buckets.isGated(line.headPosition())) {
                 return null;
             } else if (!hasExpired(line, nowMillis)) {
@@ -239,6 +244,7 @@ public final class ElasticFeed implements Feed {
     @Override
     public void held(QueueEntry entry, @Nullable QueueConsumer consumer) {
         BucketLine line = buckets.line(entry.bucket());
+        ((BucketEntry) entry).deliveredMillis = (int) ready.nowMillis;
         ((BucketEntry) entry).isWithHolder = line.hold(consumer, entry.position());
         buckets.place(line);
     }

@@ -30,6 +30,9 @@ final class ElasticMember implements QueueConsumer.Member {
     /** Its recent deliveries, counted while buckets have no owners. */
     int delivered;
 
+    /** The rank of its latest retry. */
+    long retryRank = Long.MIN_VALUE;
+
     /** Whether it is among the members that {@link Buckets} has woken. */
     boolean isAwake;
 
@@ -38,6 +41,14 @@ final class ElasticMember implements QueueConsumer.Member {
         this.id = id;
         this.inMemory = new BucketHeap(slots);
         this.pagedOut = new BucketHeap(slots);
+    }
+
+    long firstRank() {
+        return Math.min(inMemory.firstPosition(), pagedOut.firstPosition());
+    }
+
+    long lastRank() {
+        return Math.max(inMemory.lastPosition(), pagedOut.lastPosition());
     }
 
     /** How many messages it is behind. As many as it has in flight do not count: these may only wait for their busy buckets. */

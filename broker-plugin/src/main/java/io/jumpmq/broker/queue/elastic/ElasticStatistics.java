@@ -51,6 +51,7 @@ public final class ElasticStatistics {
             buckets.add(new ElasticSnapshot.Bucket(number, ownerOf.apply(number), null, 0, 0, -1));
         }
         Map<String, Integer> unsettled = new HashMap<>();
+        Map<String, Integer> backlogs = new HashMap<>();
         Map<String, Long> oldest = new HashMap<>();
         Set<ElasticMember> behind = new HashSet<>();
         ready.buckets.forEach(line -> {
@@ -61,17 +62,20 @@ public final class ElasticStatistics {
             long waited = line.waitingSinceMillis == QueueEntry.NEVER ? -1 : nowMillis - line.waitingSinceMillis;
             buckets.set(
                     line.number,
-                    new ElasticSnapshot.Bucket(line.number, owner, holder, line.count(), line.unsettled(), waited));
+                    new ElasticSnapshot.Bucket(
+                            line.number, owner, holder, line.count() + line.parkedCount(), line.unsettled(), waited));
             if (holder != null) {
                 unsettled.merge(holder, line.unsettled(), Integer::sum);
             }
             ElasticMember awaited = ready.buckets.ownerOf(line);
+            if (awaited != null) {
+                backlogs.merge(awaited.id, line.parkedCount(), Integer::sum);
+            }
             if (awaited != null && line.count() > 0) {
                 behind.add(awaited);
                 oldest.merge(awaited.id, line.headPosition(), Math::min);
             }
         });
-        Map<String, Integer> backlogs = new HashMap<>();
         behind.forEach(member -> backlogs.merge(member.id, member.ready, Integer::sum));
         List<ElasticSnapshot.Member> members = new ArrayList<>();
         for (Assignment.Member member : assignment.members()) {

@@ -87,6 +87,19 @@ public final class PositionLine {
         return head == null ? NONE : head.first;
     }
 
+    /** The lowest position above this one, or {@link #NONE}. */
+    long after(long position) {
+        Chunk chunk = chunkOf(position);
+        if (chunk == null) {
+            return first();
+        }
+        long next = chunk.next == null ? NONE : chunk.next.first;
+        return Arrays.stream(decode(chunk, 0))
+                .filter(one -> one > position)
+                .findFirst()
+                .orElse(next);
+    }
+
     /** Copies the first positions to {@code out} from index {@code from}, stopping at index {@code to}. Returns the next free index. */
     public int copy(long[] out, int from, int to) {
         int at = from;

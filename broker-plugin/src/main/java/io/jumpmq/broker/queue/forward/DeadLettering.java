@@ -34,6 +34,7 @@ public final class DeadLettering {
     private final QueueCounters counters;
 
     private final Forwarding forwarding;
+    private final Consumer<QueueEntry> onDeath;
 
     /** Those that wait for credit, and those that count while they are forwarded. */
     private final Sum total;
@@ -43,7 +44,13 @@ public final class DeadLettering {
     private boolean atLeastOnce;
 
     public DeadLettering(
-            QueueOutput output, QueueStorage storage, QueueCounters counters, Forwarding forwarding, Sum total) {
+            QueueOutput output,
+            QueueStorage storage,
+            QueueCounters counters,
+            Forwarding forwarding,
+            Sum total,
+            Consumer<QueueEntry> onDeath) {
+        this.onDeath = onDeath;
         this.output = output;
         this.storage = storage;
         this.counters = counters;
@@ -92,6 +99,7 @@ public final class DeadLettering {
     }
 
     private void die(QueueEntry entry, DeathReason reason, boolean isRecorded) {
+        onDeath.accept(entry);
         counters.died(reason);
         output.died(reason);
         entry.setDeath(reason);

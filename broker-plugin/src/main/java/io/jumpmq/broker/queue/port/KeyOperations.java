@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What operators see of a queue's keys and do to them, while consumers run. From any loop of the leader's node.
  *
- * <p>In a plain queue the key is the routing key, and only failing, unsettled and first messages are found by it.
+ * <p>In a plain queue the key is the routing key, and only failing messages are found by it.
  */
 public interface KeyOperations {
     /** In place of a position: whichever message is the key's first. */
@@ -62,8 +62,8 @@ public interface KeyOperations {
     /** Lists all failing and paused keys, and those with a delivery that is unsettled for {@code minAgeMillis}. */
     void stuck(Loop from, long minAgeMillis, int limit, Receiver<QueueReply<StuckKeys>> answer);
 
-    /** Finds the oldest ready or unsettled message of a key, or of the queue if the key is null. */
-    void peek(Loop from, byte @Nullable [] key, Receiver<QueueReply<Peeked>> answer);
+    /** Finds the oldest ready or unsettled message of a key. */
+    void peek(Loop from, byte[] key, Receiver<QueueReply<Peeked>> answer);
 
     /**
      * Acts on a key, and answers once the effect is safe.

@@ -32,6 +32,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** Answers with what is left in the queue, once the removal of all other messages is safe. From any loop. */
     void remainder(Loop from, Receiver<QueueReply<Remainder>> answer);
 
+    /** Any thread. */
+    KeyOperations keys();
+
     /** Runs an action once all loops of all live nodes have {@linkplain #resume resumed}; not after {@link #resign}. */
     void whenResumed(Runnable action);
 

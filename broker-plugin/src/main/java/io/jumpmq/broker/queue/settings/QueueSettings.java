@@ -91,6 +91,11 @@ public record QueueSettings(
         REJECT_PUBLISH_DLX
     }
 
+    /** Whether the log keeps each message's number of failed deliveries, and consumers receive it. */
+    public boolean countsDeliveries() {
+        return quorum || retry.isEnabled() || (elastic != null && deliveryLimit.isPresent());
+    }
+
     /** Whether they differ in nothing that is fixed when a queue is declared. */
     public boolean mayBecome(QueueSettings next) {
         return durable == next.durable

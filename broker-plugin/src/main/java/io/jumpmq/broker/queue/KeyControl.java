@@ -1,0 +1,218 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.delivery.Deliveries;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.BucketBacklog;
+import io.jumpmq.broker.queue.elastic.KeyLookup;
+import io.jumpmq.broker.queue.elastic.MessageKeys;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import io.jumpmq.broker.queue.retry.KeyState;
+import io.jumpmq.broker.queue.retry.Retries;
+import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.broker.queue.stats.StuckKey;
+import io.jumpmq.broker.queue.stats.StuckKeys;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Carries out {@link KeyOperations} on the queue's loop. It has no state of its own. */
+public final class KeyControl {
+    /** A key's first message, which is null unless the outcome is {@link Outcome#DONE}. */
+    public record Found(Outcome outcome, LogListener.@Nullable Stored message) {}
+
+    private final Backlog ready;
+    private final UnackedMessages unacked;
+    private final Deliveries deliveries;
+    private final Retries retries;
+    private final MessageLog log;
+
+    /** Null in a plain queue. */
+    private final @Nullable KeyLookup elastic;
+
+    KeyControl(Backlog ready, UnackedMessages unacked, Deliveries deliveries, Retries retries, MessageLog log) {
+        this.ready = ready;
+        this.unacked = unacked;
+        this.deliveries = deliveries;
+        this.retries = retries;
+        this.log = log;
+        this.elastic = ready instanceof BucketBacklog buckets ? new KeyLookup(buckets) : null;
+    }
+
+    // Actions.
+
+    /** In a plain queue, it retries all messages with this routing key. */
+    public Outcome retry(byte[] key, long nowMillis) {
+        Outcome outcome = Outcome.NOT_PARKED;
+        for (long id : idsOf(key)) {
+            Outcome one = retries.retry(id);
+            outcome = outcome == Outcome.DONE ? outcome : one;
+        }
+        deliveries.deliverReady(nowMillis);
+        return outcome;
+    }
+
+    public Outcome pause(byte[] key, long nowMillis) {
+        Outcome outcome =
+                elastic == null ? Outcome.NOT_ELASTIC : retries.pause(idsOf(key).get(0), key, nowMillis);
+        deliveries.deliverReady(nowMillis);
+        return outcome;
+    }
+
+    public Outcome resume(byte[] key, long nowMillis) {
+        Outcome outcome = elastic == null
+                ? Outcome.NOT_ELASTIC
+                : retries.resume(idsOf(key).get(0));
+        deliveries.deliverReady(nowMillis);
+        return outcome;
+    }
+
+    /** Rejects what {@link #find} has found. */
+    public Outcome skip(Found found, long nowMillis) {
+        return found.message == null || deliveries.skip(found.message, nowMillis)
+                ? found.outcome
+                : Outcome.OTHER_POSITION;
+    }
+
+    /**
+     * In a plain queue, the positions of the key's failing messages. In an elastic queue, its hash. A listed key is found by
+     * its text, which may be shortened or stand for a value of another type.
+     */
+    private List<Long> idsOf(byte[] key) {
+        List<Long> listed = retries.stuck().values().stream()
+                .filter(state -> state.hasKey(key))
+                .map(KeyState::id)
+                .sorted()
+                .toList();
+        return listed.isEmpty() && elastic != null ? List.of(MessageKeys.hash(key)) : listed;
+    }
+
+    private long idOf(QueueEntry entry) {
+        return ready.keyId(entry.message(), entry.position());
+    }
+
+    // The first message.
+
+    /**
+     * Finds a key's oldest ready or unsettled message, at once or after reading the log.
+     *
+     * @param position that it must have, or {@link KeyOperations#ANY_POSITION}. In a plain queue it selects the message
+     */
+    public void find(byte[] key, long position, Receiver<Found> receiver) {
+        List<Long> ids = idsOf(key);
+        if (ids.isEmpty()) {
+            receiver.receive(new Found(Outcome.NO_MESSAGE, null));
+            return;
+        }
+        search(ids.contains(position) ? position : ids.get(0), -1, 0, found -> {
+            boolean isOther = found.message != null
+                    && position != KeyOperations.ANY_POSITION
+                    && position != found.message.position();
+            receiver.receive(isOther ? new Found(Outcome.OTHER_POSITION, null) : found);
+        });
+    }
+
+    /** The key has no message up to {@code after}. Messages move during a read, so each step looks everywhere again. */
+    private void search(long id, long after, int reads, Receiver<Found> receiver) {
+        long pagedOut = elastic != null ? elastic.nextPagedOut(id, after) : id > after ? id : Long.MAX_VALUE;
+        QueueEntry held = firstInMemory(id, after, pagedOut);
+        if (held != null) {
+            receiver.receive(new Found(Outcome.DONE, held.stored(held.persistent)));
+        } else if (pagedOut == Long.MAX_VALUE) {
+            receiver.receive(new Found(Outcome.NO_MESSAGE, null));
+        } else if (reads == KeyOperations.MAX_SEARCHED) {
+            receiver.receive(new Found(Outcome.SEARCH_LIMIT, null));
+        } else {
+            log.read(pagedOut, 1, 1, loaded -> {
+                LogListener.Stored read =
+                        loaded.messages().isEmpty() ? null : loaded.messages().get(0);
+                if (read != null && read.position() == pagedOut && ready.keyId(read.message(), pagedOut) == id) {
+                    receiver.receive(new Found(Outcome.DONE, read));
+                } else if (loaded.unreadable().stream().anyMatch(one -> one.position() == pagedOut)) {
+                    receiver.receive(new Found(Outcome.UNREADABLE, null));
+                } else {
+                    search(id, pagedOut, reads + 1, receiver);
+                }
+            });
+        }
+    }
+
+    private @Nullable QueueEntry firstInMemory(long id, long after, long upTo) {
+        @Nullable QueueEntry[] first = {null};
+        Consumer<QueueEntry> visitor = entry -> {
+            QueueEntry best = first[0];
+            if (entry.position() > after
+                    && entry.position() <= (best == null ? upTo : best.position())
+                    && idOf(entry) == id) {
+                first[0] = entry;
+            }
+        };
+        unacked.entries().forEach(visitor);
+        if (elastic == null) {
+            ready.forEachHeld(visitor);
+        } else {
+            elastic.forEachHeld(id, visitor);
+        }
+        return first[0];
+    }
+
+    // The list.
+
+    /** Any thread. */
+    public StuckFigures figures() {
+        return retries.figures();
+    }
+
+    /** See {@link KeyOperations#stuck}. */
+    public StuckKeys stuck(long minAgeMillis, int limit, long nowMillis) {
+        Map<Long, QueueEntry> unsettled = new HashMap<>();
+        unacked.entries()
+                .forEach(entry -> unsettled.merge(idOf(entry), entry, (a, b) -> a.position() < b.position() ? a : b));
+        Map<Long, KeyState> failing = retries.stuck();
+        List<QueueEntry> overdue = unsettled.values().stream()
+                .filter(entry -> elastic != null && KeyLookup.unsettledMillis(entry, nowMillis) >= minAgeMillis)
+                .filter(entry -> !failing.containsKey(idOf(entry)))
+                .sorted(Comparator.comparingLong(entry -> -KeyLookup.unsettledMillis(entry, nowMillis)))
+                .toList();
+        List<Long> ids = Stream.concat(
+                        failing.keySet().stream().limit(limit),
+                        overdue.stream().limit(limit).map(this::idOf))
+                .toList();
+        Map<Long, Integer> counts = elastic == null ? Map.of() : elastic.countReady(ids);
+        List<StuckKey> oldest = ids.stream()
+                .map(id -> describe(failing.get(id), unsettled.get(id), counts.getOrDefault(id, 0), nowMillis))
+                .sorted(Comparator.comparingLong(StuckKey::ageMillis).reversed())
+                .limit(limit)
+                .toList();
+        return new StuckKeys(failing.size() + overdue.size(), oldest);
+    }
+
+    private StuckKey describe(
+            @Nullable KeyState state, @Nullable QueueEntry unsettled, int readyCount, long nowMillis) {
+        String holder = unsettled == null || unsettled.consumer == null ? null : KeyLookup.nameOf(unsettled.consumer);
+        if (state != null) {
+            boolean isReady = state.position() != KeyState.NO_MESSAGE && unacked.attemptAt(state.position()) == 0;
+            return state.describe(holder, Math.max(0, readyCount - (isReady ? 1 : 0)), nowMillis);
+        }
+        QueueEntry entry = Objects.requireNonNull(unsettled);
+        return new StuckKey(
+                KeyState.shortened(ready.keyOf(entry.message())),
+                StuckKey.State.UNACKNOWLEDGED,
+                entry.position(),
+                KeyLookup.unsettledMillis(entry, nowMillis),
+                Math.max(0, entry.acquiredCount),
+                -1,
+                holder,
+                readyCount);
+    }
+}

@@ -1,0 +1,66 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Finds the messages of an elastic queue's keys, for operators. */
+public final class KeyLookup {
+    private final BucketBacklog ready;
+
+    public KeyLookup(BucketBacklog ready) {
+        this.ready = ready;
+    }
+
+    /** Visits the ready messages in memory that may have a key. */
+    public void forEachHeld(long hash, Consumer<QueueEntry> visitor) {
+        linesOf(hash).forEach(line -> line.forEachInMemory(visitor));
+    }
+
+    /** The next paged-out message after a position that may have a key; {@link Long#MAX_VALUE} if there is none. */
+    public long nextPagedOut(long hash, long position) {
+        return linesOf(hash)
+                .mapToLong(line -> line.pagedOut.after(position))
+                .min()
+                .orElseThrow();
+    }
+
+    private Stream<MessageLine> linesOf(long hash) {
+        BucketLine bucket = ready.buckets.lineOfKey(hash);
+        return Stream.concat(Stream.of(bucket.shared), Stream.ofNullable(bucket.lineOf(hash)));
+    }
+
+    /** Counts the ready messages of some keys, except paged-out ones whose keys were never read. */
+    public Map<Long, Integer> countReady(List<Long> hashes) {
+        Map<Long, Integer> counts = new HashMap<>();
+        Set<BucketLine> buckets = new HashSet<>();
+        for (long hash : hashes) {
+            BucketLine bucket = ready.buckets.lineOfKey(hash);
+            KeyLine own = bucket.lineOf(hash);
+            counts.put(hash, own == null ? 0 : own.count());
+            buckets.add(bucket);
+        }
+        for (BucketLine bucket : buckets) {
+            bucket.shared.forEachInMemory(entry ->
+                    counts.computeIfPresent(ready.messageKeys.hashOf(entry.message()), (hash, count) -> count + 1));
+        }
+        return counts;
+    }
+
+    /** For how long a message has been unsettled, up to 49 days. */
+    public static long unsettledMillis(QueueEntry entry, long nowMillis) {
+        return Integer.toUnsignedLong((int) nowMillis - ((BucketEntry) entry).deliveredMillis);
+    }
+
+    /** A consumer's member id; in a plain queue, its tag. */
+    public static String nameOf(QueueConsumer consumer) {
+        ElasticMember member = ElasticMember.of(consumer);
+        return member == null ? consumer.tag() : member.id;
+    }
+}

@@ -1,0 +1,111 @@
+package io.jumpmq.broker.queue.elastic;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Ready messages of one bucket in the order of their positions, each in memory or paged out. */
+sealed class MessageLine permits KeyLine {
+    final BucketLine bucket;
+    final PositionLine pagedOut = new PositionLine();
+
+    // The ready messages in memory, linked by ascending position.
+    private @Nullable BucketEntry first;
+    private @Nullable BucketEntry last;
+    private int inMemory;
+
+    /** The message inserted last. Loads and requeues insert in ascending order, so the next search starts here. */
+    private @Nullable BucketEntry inserted;
+
+    /** The position of a message that cannot be read, and at which the line stops. */
+    long stopsAt = -1;
+
+    /** Whether {@link Buckets} has it among the lines with messages in memory. */
+    boolean isResident;
+
+    /** The number of the last load that asked for its messages. */
+    long lastLoad = -1;
+
+    MessageLine(BucketLine bucket) {
+        this.bucket = bucket;
+    }
+
+    int count() {
+        return inMemory + pagedOut.size();
+    }
+
+    /** {@link PositionLine#NONE} if the line is empty. */
+    long headPosition() {
+        return first == null ? pagedOut.first() : Math.min(first.position(), pagedOut.first());
+    }
+
+    /** The oldest message; null if there is none, or it is paged out. */
+    @Nullable BucketEntry head() {
+        return first != null && first.position() < pagedOut.first() ? first : null;
+    }
+
+    /** Whether the oldest message is paged out and can be read. */
+    boolean needsLoad() {
+        return pagedOut.size() > 0 && head() == null && pagedOut.first() != stopsAt;
+    }
+
+    void insert(BucketEntry entry) {
+        long position = entry.position();
+        BucketEntry before = last != null && last.position() < position ? last : before(position);
+        if (before == null) {
+            entry.next = first;
+            first = entry;
+        } else {
+            entry.next = before.next;
+            before.next = entry;
+        }
+        if (entry.next == null) {
+            last = entry;
+        } else {
+            inserted = entry;
+        }
+        inMemory++;
+    }
+
+    /** Removes a message from memory; null if it is not there. */
+    @Nullable BucketEntry remove(long position) {
+        BucketEntry before = before(position);
+        BucketEntry entry = before == null ? first : before.next;
+        if (entry == null || entry.position() != position) {
+            return null;
+        } else if (before == null) {
+            first = entry.next;
+        } else {
+            before.next = entry.next;
+        }
+        last = last == entry ? before : last;
+        inserted = inserted == entry ? null : inserted;
+        entry.next = null;
+        inMemory--;
+        return entry;
+    }
+
+    /** The last message in memory below a position. */
+    private @Nullable BucketEntry before(long position) {
+        BucketEntry found = inserted != null && inserted.position() < position ? inserted : null;
+        for (BucketEntry next = found == null ? first : found.next;
+                next != null && next.position() < position;
+                next = next.next) {
+            found = next;
+        }
+        return found;
+    }
+
+    void forEachInMemory(Consumer<? super BucketEntry> visitor) {
+        for (BucketEntry entry = first; entry != null; entry = entry.next) {
+            visitor.accept(entry);
+        }
+    }
+
+    /** Removes the messages in memory, the oldest first. */
+    void drainMemory(Consumer<? super BucketEntry> taker) {
+        for (BucketEntry entry = first; entry != null; entry = first) {
+            remove(entry.position());
+            taker.accept(entry);
+        }
+    }
+}

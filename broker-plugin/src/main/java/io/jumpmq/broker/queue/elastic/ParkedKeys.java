@@ -1,0 +1,142 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the other keys of a bucket pass a parked key. The log stores no keys, so a message is examined when it is in
+ * memory at the head of its bucket's shared line, and moves to its key's line if that is parked. A message moves once:
+ * when the key resumes, its bucket merges the two lines as it delivers.
+ *
+ * <p>After each call that changes a bucket, the caller must {@linkplain Buckets#place place} it.
+ */
+final class ParkedKeys {
+    /** The parked lines that have messages, by the position of their oldest. */
+    final TreeMap<Long, KeyLine> byAge = new TreeMap<>();
+
+    private final MessageKeys keys;
+    private final BiConsumer<KeyLine, BucketEntry> mover;
+
+    /** The hashes of the keys beyond the limit, with their buckets, the earliest first. */
+    private final Map<Long, BucketLine> blocking = new LinkedHashMap<>();
+
+    private int count;
+    private int messages;
+    private int blockedBuckets;
+
+    /** @param mover adds a message that has left the shared line to a key's line */
+    ParkedKeys(MessageKeys keys, BiConsumer<KeyLine, BucketEntry> mover) {
+        this.keys = keys;
+        this.mover = mover;
+    }
+
+    Backlog.Parked figures() {
+        return new Backlog.Parked(count, messages, blockedBuckets);
+    }
+
+    /** Parks a key that is not parked. Beyond the limit, it blocks its bucket. */
+    void park(BucketLine bucket, long hash) {
+        if (count == KeyOperations.MAX_PARKED_KEYS) {
+            blocking.put(hash, bucket);
+            blockedBuckets += bucket.blockingKeys++ == 0 ? 1 : 0;
+            return;
+        }
+        KeyLines lines = Objects.requireNonNullElseGet(bucket.keys, KeyLines::new);
+        bucket.keys = lines;
+        lines.passed = -1;
+        count++;
+        index(lines.byHash.computeIfAbsent(hash, unused -> new KeyLine(bucket, hash)), true);
+    }
+
+    /** Resumes a parked key. Returns the bucket of a blocking key that has got its place, if there was one. */
+    @Nullable BucketLine unpark(BucketLine bucket, long hash) {
+        if (blocking.containsKey(hash)) {
+            unblock(hash);
+            return null;
+        }
+        count--;
+        index(Objects.requireNonNull(bucket.lineOf(hash)), false);
+        if (blocking.isEmpty()) {
+            return null;
+        }
+        long next = blocking.keySet().iterator().next();
+        BucketLine unblocked = unblock(next);
+        park(unblocked, next);
+        return unblocked;
+    }
+
+    private BucketLine unblock(long hash) {
+        BucketLine bucket = Objects.requireNonNull(blocking.remove(hash));
+        blockedBuckets -= --bucket.blockingKeys == 0 ? 1 : 0;
+        return bucket;
+    }
+
+    /** The line of a message's key, if that is parked. */
+    @Nullable KeyLine lineFor(BucketLine bucket, QueueEntry entry) {
+        KeyLines lines = bucket.keys;
+        if (lines == null || lines.passed == entry.position()) {
+            return null;
+        }
+        KeyLine line = lines.byHash.get(keys.hashOf(entry.message()));
+        if (line != null && line.isParked) {
+            return line;
+        }
+        lines.passed = entry.position();
+        return null;
+    }
+
+    /** Moves the messages of parked keys away from the head of a bucket's shared line. */
+    void clearHead(BucketLine bucket) {
+        for (BucketEntry head = bucket.shared.head(); head != null; head = bucket.shared.head()) {
+            KeyLine line = lineFor(bucket, head);
+            if (line == null) {
+                return;
+            }
+            bucket.shared.remove(head.position());
+            mover.accept(line, head);
+            changed(line);
+        }
+    }
+
+    /** A line has gained or lost messages. One that has ended is ignored: a load may outlast it. */
+    void changed(KeyLine line) {
+        if (line.bucket.lineOf(line.hash) == line) {
+            index(line, line.isParked);
+        }
+    }
+
+    private void index(KeyLine line, boolean isParked) {
+        KeyLines lines = Objects.requireNonNull(line.bucket.keys);
+        count(lines, line.isParked, -line.indexedCount);
+        count(lines, isParked, line.count());
+        line.indexedCount = line.count();
+        if (isParked != line.isParked || line.headPosition() != line.indexedHead) {
+            (line.isParked ? byAge : lines.resumed).remove(line.indexedHead);
+            line.isParked = isParked;
+            line.indexedHead = line.headPosition();
+            if (line.count() > 0) {
+                (isParked ? byAge : lines.resumed).put(line.indexedHead, line);
+            }
+        }
+        if (line.count() == 0 && !isParked) {
+            lines.byHash.remove(line.hash);
+            line.bucket.keys = lines.byHash.isEmpty() ? null : lines;
+        }
+    }
+
+    private void count(KeyLines lines, boolean areParked, int added) {
+        if (areParked) {
+            lines.parkedMessages += added;
+            messages += added;
+        } else {
+            lines.resumedMessages += added;
+        }
+    }
+}

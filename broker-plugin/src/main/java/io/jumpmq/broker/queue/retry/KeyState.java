@@ -1,0 +1,80 @@
+package io.jumpmq.broker.queue.retry;
+
+import io.jumpmq.broker.queue.stats.StuckKey;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** A key that an operator has paused, or that has a failing message, or both. */
+public final class KeyState {
+    public static final long NO_MESSAGE = -1;
+
+    // Values of dueMillis.
+    static final long NOT_DELAYED = Long.MIN_VALUE;
+    static final long AT_LIMIT = Long.MAX_VALUE;
+
+    final long id;
+    final byte[] key;
+    final long sinceMillis;
+    boolean isPausedByOperator;
+
+    // The failing message. Its counts are here because paging it out loses them.
+    long position = NO_MESSAGE;
+    long dueMillis = NOT_DELAYED;
+    int acquiredCount;
+    int deliveryCount;
+    int delays;
+
+    KeyState(long id, byte[] key, long sinceMillis) {
+        this.id = id;
+        this.key = shortened(key);
+        this.sinceMillis = sinceMillis;
+    }
+
+    /** As much of a key as is kept and listed. */
+    public static byte[] shortened(byte[] key) {
+        return key.length > StuckKey.MAX_KEY_BYTES ? Arrays.copyOf(key, StuckKey.MAX_KEY_BYTES) : key;
+    }
+
+    /** See {@code Backlog.keyId}. */
+    public long id() {
+        return id;
+    }
+
+    public boolean hasKey(byte[] other) {
+        return Arrays.equals(key, other);
+    }
+
+    /** The position of the failing message, or {@link #NO_MESSAGE}. */
+    public long position() {
+        return position;
+    }
+
+    boolean isDelayed() {
+        return dueMillis != NOT_DELAYED;
+    }
+
+    boolean isScheduled() {
+        return isDelayed() && dueMillis != AT_LIMIT;
+    }
+
+    boolean isPaused() {
+        return isPausedByOperator || dueMillis == AT_LIMIT;
+    }
+
+    boolean isParked() {
+        return isPausedByOperator || isDelayed();
+    }
+
+    public StuckKey describe(@Nullable String holder, int waiting, long nowMillis) {
+        StuckKey.State failing = delays > 0 ? StuckKey.State.RETRYING : StuckKey.State.REDELIVERED;
+        return new StuckKey(
+                key,
+                isPaused() ? StuckKey.State.PAUSED : failing,
+                position,
+                nowMillis - sinceMillis,
+                acquiredCount,
+                isScheduled() && !isPaused() ? Math.max(0, dueMillis - nowMillis) : -1,
+                holder,
+                waiting);
+    }
+}

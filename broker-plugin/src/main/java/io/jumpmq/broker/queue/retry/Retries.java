@@ -1,0 +1,275 @@
+package io.jumpmq.broker.queue.retry;
+
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.stats.StuckFigures;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a returned message is delivered again, and remembers the keys that fail or are paused. It parks a key in
+ * the {@link Backlog} exactly while the key is delayed or paused. The delivery limit pauses by a delay without an end.
+ * Reasons: {@code docs/decisions/0018-retries.md}.
+ */
+public final class Retries {
+    /** The memory of a stuck key, here and in the backlog, without its text. */
+    public static final int KEY_BYTES = 280;
+
+    private static final Comparator<KeyState> BY_DUE_TIME =
+            Comparator.<KeyState>comparingLong(state -> state.dueMillis).thenComparingLong(state -> state.id);
+
+    private final Backlog ready;
+    private final QueueStorage storage;
+
+    /** By id, the oldest first. */
+    private final Map<Long, KeyState> stuck = new LinkedHashMap<>();
+
+    private final TreeSet<KeyState> scheduled = new TreeSet<>(BY_DUE_TIME);
+    private QueueSettings settings;
+    private long footprint;
+    private int pausedKeys;
+    private long oldestSinceMillis = QueueEntry.NEVER;
+    private long nextDueMillis = QueueEntry.NEVER;
+
+    public Retries(QueueSettings settings, Backlog ready, QueueStorage storage) {
+        this.settings = settings;
+        this.ready = ready;
+        this.storage = storage;
+    }
+
+    /** Applies new settings. They shorten the delays that exceed the new maximum. */
+    public void adopt(QueueSettings next, long nowMillis) {
+        settings = next;
+        long latestMillis = nowMillis + (next.retry().isEnabled() ? next.retry().maxMillis() : 0);
+        while (!scheduled.isEmpty() && scheduled.last().dueMillis > latestMillis) {
+            setDue(scheduled.last(), latestMillis);
+        }
+    }
+
+    // Messages.
+
+    /**
+     * Counts a delivery that has come back, and restores its message. Returns false instead if the message must die.
+     *
+     * @param wasFetched whether it went to a get, which is also how operators look at messages
+     */
+    public boolean restore(QueueEntry entry, Settlement how, boolean wasFetched, long deliveryLimit, long nowMillis) {
+        RetrySettings retry = settings.retry();
+        boolean failed = (retry.isEnabled() ? how : how.withoutRetry()) == Settlement.REQUEUE;
+        boolean repeats = entry.redelivered() && !wasFetched;
+        entry.acquiredCount = Math.max(0, entry.acquiredCount) + 1;
+        entry.deliveryCount += failed ? 1 : 0;
+        boolean isOverLimit = entry.deliveryCount > deliveryLimit;
+        if (isOverLimit && !retry.pausesAtLimit()) {
+            return false;
+        }
+        storage.requeued(entry, failed && settings.countsDeliveries());
+        if (how == Settlement.RELEASE) {
+            ready.restore(entry);
+        } else if (retry.delays(failed) || (isOverLimit && failed)) {
+            delay(entry, isOverLimit && failed, nowMillis);
+            ready.restoreParked(entry);
+        } else {
+            if (repeats) {
+                noteRedelivery(entry, nowMillis);
+            }
+            ready.restoreBehind(entry);
+        }
+        return true;
+    }
+
+    /** A key that waits for an earlier message keeps its delay. No delay lasts beyond the message's expiry. */
+    private void delay(QueueEntry entry, boolean isAtLimit, long nowMillis) {
+        KeyState state = stateOf(idOf(entry), ready.keyOf(entry.message()), nowMillis);
+        if (!state.isDelayed() || entry.position() <= state.position) {
+            follow(state, entry);
+            long dueMillis = nowMillis + settings.retry().delayMillis(entry.deliveryCount, state.delays++);
+            setDue(state, isAtLimit ? KeyState.AT_LIMIT : Math.min(dueMillis, entry.expiresAtMillis()));
+        }
+    }
+
+    /** Lists a message that comes back again and again, for operators. */
+    private void noteRedelivery(QueueEntry entry, long nowMillis) {
+        long id = idOf(entry);
+        if (stuck.size() < KeyOperations.MAX_PARKED_KEYS || stuck.containsKey(id)) {
+            KeyState state = stateOf(id, ready.keyOf(entry.message()), nowMillis);
+            if (state.position == KeyState.NO_MESSAGE || (!state.isDelayed() && entry.position() <= state.position)) {
+                follow(state, entry);
+            }
+        }
+    }
+
+    private static void follow(KeyState state, QueueEntry entry) {
+        if (state.position != entry.position()) {
+            state.position = entry.position();
+            state.delays = 0;
+        }
+        state.acquiredCount = entry.acquiredCount;
+        state.deliveryCount = entry.deliveryCount;
+    }
+
+    /** A message leaves the backlog for a consumer: gives it the counts that it had before it was paged out. */
+    public void recall(QueueEntry entry) {
+        KeyState state = failureOf(entry);
+        if (state != null) {
+            entry.acquiredCount = Math.max(entry.acquiredCount, state.acquiredCount);
+            entry.deliveryCount = Math.max(entry.deliveryCount, state.deliveryCount);
+        }
+    }
+
+    /** A message has left the queue, so its key need not wait for it. */
+    public void forget(QueueEntry entry) {
+        KeyState state = failureOf(entry);
+        if (state != null) {
+            forgetMessage(state);
+        }
+    }
+
+    /** The same for all messages at certain positions. */
+    public void forget(LongPredicate hasLeft) {
+        stuck.values().stream()
+                .filter(state -> hasLeft.test(state.position))
+                .toList()
+                .forEach(this::forgetMessage);
+    }
+
+    private void forgetMessage(KeyState state) {
+        state.position = KeyState.NO_MESSAGE;
+        state.acquiredCount = 0;
+        setDue(state, KeyState.NOT_DELAYED);
+    }
+
+    private @Nullable KeyState failureOf(QueueEntry entry) {
+        KeyState state = stuck.isEmpty() ? null : stuck.get(idOf(entry));
+        return state != null && state.position == entry.position() ? state : null;
+    }
+
+    private long idOf(QueueEntry entry) {
+        return ready.keyId(entry.message(), entry.position());
+    }
+
+    // Time.
+
+    public long nextDueMillis() {
+        return nextDueMillis;
+    }
+
+    /** Ends the delays that are due. */
+    public void release(long nowMillis) {
+        while (!scheduled.isEmpty() && nextDueMillis <= nowMillis) {
+            setDue(scheduled.first(), KeyState.NOT_DELAYED);
+        }
+    }
+
+    // Operators: see KeyOperations.Action.
+
+    public Outcome retry(long id) {
+        KeyState state = stuck.get(id);
+        if (state == null || !state.isParked()) {
+            return Outcome.NOT_PARKED;
+        } else if (state.isPausedByOperator) {
+            return Outcome.PAUSED;
+        }
+        setDue(state, KeyState.NOT_DELAYED);
+        return Outcome.DONE;
+    }
+
+    public Outcome pause(long id, byte[] key, long nowMillis) {
+        KeyState known = stuck.get(id);
+        if ((known == null || !known.isParked()) && ready.parked().keys() >= KeyOperations.MAX_PARKED_KEYS) {
+            return Outcome.TOO_MANY_KEYS;
+        }
+        KeyState state = stateOf(id, key, nowMillis);
+        set(state, state.dueMillis, true);
+        return Outcome.DONE;
+    }
+
+    public Outcome resume(long id) {
+        KeyState state = stuck.get(id);
+        if (state == null || !state.isPaused()) {
+            return Outcome.NOT_PARKED;
+        }
+        set(state, KeyState.NOT_DELAYED, false);
+        return Outcome.DONE;
+    }
+
+    // The table.
+
+    private KeyState stateOf(long id, byte[] key, long nowMillis) {
+        KeyState state = stuck.get(id);
+        if (state == null) {
+            state = new KeyState(id, key, nowMillis);
+            stuck.put(id, state);
+            footprint += KEY_BYTES + state.key.length;
+            oldestSinceMillis = Math.min(oldestSinceMillis, nowMillis);
+        }
+        return state;
+    }
+
+    private void setDue(KeyState state, long dueMillis) {
+        set(state, dueMillis, state.isPausedByOperator);
+    }
+
+    /** Every delay and pause begins and ends here. */
+    private void set(KeyState state, long dueMillis, boolean isPausedByOperator) {
+        boolean wasParked = state.isParked();
+        boolean wasPaused = state.isPaused();
+        scheduled.remove(state);
+        state.dueMillis = dueMillis;
+        state.isPausedByOperator = isPausedByOperator;
+        if (state.isScheduled()) {
+            scheduled.add(state);
+        }
+        nextDueMillis = scheduled.isEmpty() ? QueueEntry.NEVER : scheduled.first().dueMillis;
+        pausedKeys += Boolean.compare(state.isPaused(), wasPaused);
+        if (state.isParked() && !wasParked) {
+            ready.park(state.id);
+        } else if (wasParked && !state.isParked()) {
+            ready.unpark(state.id);
+        }
+        if (!state.isParked() && state.position == KeyState.NO_MESSAGE) {
+            stuck.remove(state.id);
+            footprint -= KEY_BYTES + state.key.length;
+            oldestSinceMillis = stuck.isEmpty()
+                    ? QueueEntry.NEVER
+                    : stuck.values().iterator().next().sinceMillis;
+        }
+    }
+
+    /** The queue was deleted or abandoned. */
+    public void close() {
+        stuck.clear();
+        scheduled.clear();
+        footprint = 0;
+        pausedKeys = 0;
+        oldestSinceMillis = QueueEntry.NEVER;
+        nextDueMillis = QueueEntry.NEVER;
+    }
+
+    /** The stuck keys by id, the oldest first. */
+    public Map<Long, KeyState> stuck() {
+        return Collections.unmodifiableMap(stuck);
+    }
+
+    public long footprint() {
+        return footprint;
+    }
+
+    /** Any thread; the values may be a moment old. */
+    public StuckFigures figures() {
+        Backlog.Parked parked = ready.parked();
+        return new StuckFigures(
+                stuck.size(), parked.keys(), pausedKeys, parked.messages(), parked.heldBuckets(), oldestSinceMillis);
+    }
+}
