@@ -80,18 +80,13 @@ final class LocalPublishes {
         Stamps.History history = stamps.of(publish.origin());
         if (!mailbox.isOpen()) {
             mailbox.run(() -> publish(publish), () -> turnAway(publication), publish.footprint());
-        } else if (history == null || !isConfirming || !deletion.isOpen()) {
+        } else if (history == null || (!isConfirming && publish.awaitsSafety()) || !deletion.isOpen()) {
             stamps.forget(publish.origin()); // If its next publish were taken, this one would count as consumed.
             turnAway(publication);
         } else if (publish.isStale() && history.isNew(publish.number())) {
             publication.answer(loop, PublishOutcome.STALE);
         } else if (history.isNew(publish.number())) {
-            Stamp stamp = history.next(publish.number());
-            if (!core.publish(
-                    publication.message(), stamp, publish.resent(), new Ticket(publication, loop), loop.nowMillis())) {
-                history.refuseLast();
-            }
-            mailbox.worked();
+            enqueue(publish, history);
         } else if (history.wasTaken(publish.number())) {
             safety.add(
                     () -> publication.answer(loop, PublishOutcome.ACCEPTED),
@@ -99,6 +94,20 @@ final class LocalPublishes {
         } else {
             publication.answer(loop, PublishOutcome.REFUSED);
         }
+    }
+
+    private void enqueue(NumberedPublish publish, Stamps.History history) {
+        Publication publication = publish.publication();
+        Stamp stamp = history.next(publish.number());
+        Stamp stored = queue.replicas() == null ? null : stamp; // Only a later leader would read it.
+        Ticket ticket = publish.awaitsSafety() ? new Ticket(publication, loop) : null;
+        if (!core.publish(publication.message(), stored, publish.resent(), ticket, loop.nowMillis())) {
+            history.refuseLast();
+        }
+        if (ticket == null) {
+            publication.answer(loop, PublishOutcome.ACCEPTED); // The queue has counted a refusal as a drop.
+        }
+        mailbox.worked();
     }
 
     private void drop() {

@@ -6,7 +6,6 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
-import io.jumpmq.cluster.failover.Attachment.Phase;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -124,7 +123,7 @@ final class Consumers {
         departure.isInFlight = true;
         List<Long> numbers = numbersAt(leader, departure.consumers);
         Receiver<Integer> answer = returned -> {
-            boolean wasIgnored = leader.phase != Phase.DIRECT && leader.hasResigned && needsLeader(departure);
+            boolean wasIgnored = leader.hasResigned && needsLeader(departure);
             if (!leader.hasEnded() && !wasIgnored) {
                 finish(departure, returned);
             }

@@ -8,7 +8,6 @@ import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.MemberOptions;
-import io.jumpmq.cluster.failover.Attachment.Phase;
 import io.jumpmq.metrics.DropReason;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -19,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  * each leader gets exactly the credit that no earlier one has used.
  */
 final class FailoverConsumer {
-    /** How long a consumer whose queue has moved waits for this node's catalog to show the move. */
-    private static final long CATALOG_LAG_MILLIS = 2_000;
 
     final long number;
     private final OriginQueue owner;
@@ -226,11 +223,11 @@ final class FailoverConsumer {
         public void subscribed(ConsumeOutcome outcome) {
             if (leader.hasEnded()) {
                 return;
-            } else if (outcome == ConsumeOutcome.QUEUE_UNREACHABLE && leader.phase != Phase.DIRECT) {
+            } else if (outcome == ConsumeOutcome.QUEUE_UNREACHABLE) {
                 owner.resigned(leader);
                 return;
             }
-            if (isAccepted) { // It has subscribed again after a move by a node of an earlier version.
+            if (isAccepted) { // A leader that cannot resume consumers has subscribed it again.
                 if (outcome != ConsumeOutcome.ACCEPTED && owner.consumers.remove(FailoverConsumer.this)) {
                     fail(outcome == ConsumeOutcome.QUEUE_DELETED);
                 }
@@ -292,21 +289,11 @@ final class FailoverConsumer {
             if (leader.hasEnded()) {
                 return;
             }
-            boolean isDirect = leader.phase == Phase.DIRECT;
-            if (why == Cancellation.QUEUE_DELETED || (why == Cancellation.QUEUE_UNREACHABLE && isDirect)) {
+            if (why == Cancellation.QUEUE_DELETED) {
                 owner.consumers.remove(FailoverConsumer.this);
                 subscriber.cancelled(why);
-                return;
-            }
-            owner.resigned(leader);
-            if (isDirect) {
-                owner.loop.schedule(this::cancelIfStillDirect, CATALOG_LAG_MILLIS);
-            }
-        }
-
-        private void cancelIfStillDirect() {
-            if (leader.phase == Phase.DIRECT && owner.consumers.remove(FailoverConsumer.this)) {
-                fail(false);
+            } else {
+                owner.resigned(leader);
             }
         }
     }

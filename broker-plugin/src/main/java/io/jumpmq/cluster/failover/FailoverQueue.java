@@ -29,8 +29,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port of a queue in a cluster, for the queue's whole life. It passes work to the leader that the catalog names. Once the queue has
- * a replica set, each loop keeps its unanswered work in an {@link OriginQueue}, so that a change of leader is only a pause.
+ * The port of a queue in a cluster, for the queue's whole life. It passes work to the leader that the catalog names.
+ * Each loop keeps its unanswered work in an {@link OriginQueue}, so that a change of leader is only a pause.
  */
 public final class FailoverQueue implements QueuePort {
     /** How long clients wait for a queue that has no working leader. */
@@ -49,8 +49,7 @@ public final class FailoverQueue implements QueuePort {
 
     private volatile Route route;
 
-    /** Null unless the queue has been moved by the rules of an earlier release. */
-    volatile @Nullable LegacyMove legacyMove;
+    private volatile @Nullable Detour detour;
 
     /** When a loop first found the queue without a working leader. */
     private volatile long downSinceMillis = NEVER;
@@ -73,9 +72,7 @@ public final class FailoverQueue implements QueuePort {
     public void follow(Route next) {
         Route before = route;
         route = next;
-        boolean isNewEpoch = next.epoch() != before.epoch()
-                || !before.leadsTo(next.site())
-                || (before.replicas() == null && next.replicas() != null);
+        boolean isNewEpoch = next.epoch() != before.epoch() || !before.leadsTo(next.site());
         if (isNewEpoch) {
             noteUp();
         }
@@ -85,7 +82,7 @@ public final class FailoverQueue implements QueuePort {
                         OriginQueue queue = byLoop.get(loop.index());
                         if (queue != null) {
                             queue.follow(route);
-                        } else if (isNewEpoch && next.replicas() != null) {
+                        } else if (isNewEpoch && next.isReplicated()) {
                             new EmptyResumption(this, origin, Retries.LEADER_WAIT_MILLIS).send();
                         }
                     },
@@ -133,7 +130,21 @@ public final class FailoverQueue implements QueuePort {
         return nowMillis - since;
     }
 
-    QueueRecord record() {
+    /** Whether another replica takes over when the leader fails. */
+    boolean failsOver() {
+        return route.isReplicated() && record.settings().quorum();
+    }
+
+    /** Any thread. */
+    public @Nullable Detour detour() {
+        return detour;
+    }
+
+    public void setDetour(Detour next) {
+        detour = next;
+    }
+
+    public QueueRecord record() {
         return record;
     }
 
@@ -154,44 +165,21 @@ public final class FailoverQueue implements QueuePort {
         return queue;
     }
 
-    /** The leader, if this loop has nothing to keep or to wait for; else null. */
-    private @Nullable QueuePort direct(Loop from) {
-        Route now = route;
-        return now.replicas() == null && !isUsedBy(from) ? now.port() : null;
+    /** Whether a query may go straight to the leader: it follows no work of this loop, and has no failover to await. */
+    private boolean needsNoAttachment(Loop from) {
+        return !route.isReplicated() && !isUsedBy(from);
     }
 
     // Publishing.
 
     @Override
     public void publish(Loop from, Message message) {
-        publish(from, message, null);
+        on(from).publishes.add(message, null);
     }
 
     @Override
     public void publish(Loop from, Publication publication) {
-        publish(from, publication.message(), publication);
-    }
-
-    private void publish(Loop from, Message message, @Nullable Publication publication) {
-        QueuePort direct = direct(from); // First: a move is set before the route to its target.
-        LegacyMove move = legacyMove;
-        if (move == null || !move.publish(from, message, publication)) {
-            publish(from, direct, message, publication);
-        }
-    }
-
-    void publishToLeader(Loop from, Message message, @Nullable Publication publication) {
-        publish(from, direct(from), message, publication);
-    }
-
-    private void publish(Loop from, @Nullable QueuePort direct, Message message, @Nullable Publication publication) {
-        if (direct == null) {
-            on(from).publishes.add(message, publication);
-        } else if (publication == null) {
-            direct.publish(from, message);
-        } else {
-            direct.publish(from, publication);
-        }
+        on(from).publishes.add(publication.message(), publication);
     }
 
     void countFullWindows(int change) {
@@ -201,9 +189,9 @@ public final class FailoverQueue implements QueuePort {
     @Override
     public @Nullable HomeCongestion congestion() {
         Route now = route;
-        LegacyMove move = legacyMove;
-        HomeCongestion atLeader = move == null ? now.port().congestion() : move.congestion(now.port());
-        if (atLeader != null || now.replicas() == null) {
+        Detour via = detour;
+        HomeCongestion atLeader = via == null ? now.port().congestion() : via.congestion(now.port());
+        if (atLeader != null) {
             return atLeader;
         }
         return fullWindows.get() > 0 || (origins.isMemorySpent() && keepsPublishes()) ? HomeCongestion.BUSY : null;
@@ -308,9 +296,11 @@ public final class FailoverQueue implements QueuePort {
 
     @Override
     public boolean watchSettlement(Loop from, Delivery delivery, Receiver<Boolean> safe) {
-        return record.settings().quorum()
-                && !record.isDeleted()
-                && on(from).settlements.watch(delivery, safe);
+        if (!failsOver() || record.isDeleted()) {
+            return false;
+        }
+        on(from).settlements.watch(delivery, safe);
+        return true;
     }
 
     // Requests.
@@ -322,23 +312,23 @@ public final class FailoverQueue implements QueuePort {
 
     @Override
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
-        LegacyMove move = legacyMove;
-        if (move == null) {
-            purgeLeader(from, answer);
-        } else {
-            move.purge(from, answer);
-        }
-    }
-
-    void purgeLeader(Loop from, Receiver<QueueReply<Integer>> answer) {
-        on(from).requests.sendAtMostOnce((leader, reply) -> leader.purge(from, reply), answer);
+        on(from).requests
+                .sendAtMostOnce(
+                        (leader, reply) -> {
+                            Detour via = detour;
+                            if (via == null) {
+                                leader.purge(from, reply);
+                            } else {
+                                via.purge(from, leader, reply);
+                            }
+                        },
+                        answer);
     }
 
     @Override
     public void stat(Loop from, Receiver<QueueReply<QueueStat>> answer) {
-        QueuePort direct = direct(from);
-        if (direct != null) {
-            direct.stat(from, answer);
+        if (needsNoAttachment(from)) {
+            statNow(from, answer);
         } else {
             on(from).requests.sendUntilAnswered((leader, reply) -> leader.stat(from, reply), answer);
         }
@@ -357,7 +347,7 @@ public final class FailoverQueue implements QueuePort {
     /** A publish that is not yet safe would be resent to the next leader, which gives it a higher position. */
     @Override
     public void mark(Loop from, Receiver<QueueReply<Long>> answer) {
-        if (route.replicas() == null) {
+        if (!route.isReplicated()) {
             QueuePort.super.mark(from, answer);
         } else {
             on(from).requests.sendUntilAnswered((leader, reply) -> leader.checkpoint(from, reply), answer);
@@ -408,7 +398,7 @@ public final class FailoverQueue implements QueuePort {
         for (int index = 0; index < byLoop.length(); index++) {
             OriginQueue queue = byLoop.get(index);
             if (queue != null) {
-                from.send(queue.loop, OriginQueue::deleted, queue);
+                queue.loop.submit(OriginQueue::deleted, queue);
             }
         }
     }

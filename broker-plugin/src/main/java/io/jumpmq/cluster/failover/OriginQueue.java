@@ -1,10 +1,12 @@
 package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.LeaderPort;
+import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
@@ -23,6 +25,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class OriginQueue {
     private static final long CHECKPOINT_MILLIS = 100;
+
+    /** In epoch 0 a checkpoint only frees memory. */
+    private static final long UNREPLICATED_CHECKPOINT_MILLIS = 1_000;
+
+    /** How long this node's catalog may take to show a change that the leader's node has applied. */
+    private static final long CATALOG_LAG_MILLIS = 2_000;
 
     /** No publish is sent with a position older than this: to recognize it, the next leader reads all messages from there on. */
     private static final long STALE_POSITION_MILLIS = 1_000;
@@ -73,7 +81,7 @@ final class OriginQueue {
         this.origin = origin;
         this.loop = origin.loop;
         this.route = queue.route();
-        this.attachment = route.replicas() == null ? new Attachment(route, Phase.DIRECT) : null;
+
         this.publishes = new Publishes(this);
         this.consumers = new Consumers(this);
         this.settlements = new Settlements(this);
@@ -101,8 +109,12 @@ final class OriginQueue {
         }
     }
 
-    /** To be called before a publish. After a pause in publishing, holds back new work until the leader has told its position. */
+    /** Call before a publish. After a pause in publishing, holds back new work until the leader reports its position. */
     void refreshPosition() {
+        if (!route.isReplicated()) {
+            return;
+        }
+        checkpointSoon();
         Attachment leader = attachment;
         if (leader == null
                 || leader.phase != Phase.OPEN
@@ -133,20 +145,8 @@ final class OriginQueue {
         Route before = route;
         route = next;
         epochMillis = next.epoch() == before.epoch() ? epochMillis : loop.nowMillis();
-        Attachment current = attachment;
-        boolean isSameLeader = before.leadsTo(next.site());
-        if (next.replicas() == null) {
-            if (!isSameLeader) { // A node of an earlier version has moved the queue.
-                if (current == null) {
-                    resume();
-                } else {
-                    drainBriefly(current);
-                }
-            }
-        } else if (!isSameLeader) {
+        if (!before.leadsTo(next.site())) {
             changeLeader();
-        } else if (current != null && current.phase == Phase.DIRECT) {
-            enrol(current);
         } else if (next.epoch() != before.epoch()) {
             verifyLeader();
         }
@@ -168,7 +168,7 @@ final class OriginQueue {
             drainBriefly(current);
             return;
         }
-        if (expectsLeader || isQuorum()) {
+        if (expectsLeader || queue.failsOver()) {
             detach();
         } else {
             giveUp();
@@ -181,21 +181,20 @@ final class OriginQueue {
         Attachment current = attachment;
         if (current == null) {
             giveUp();
-        } else if (current.phase != Phase.DIRECT) {
+        } else {
             drainBriefly(current);
         }
     }
 
     void laneLost(NodeId node) {
         Attachment current = attachment;
-        if (current == null || !current.node.equals(node)) {
-            return;
-        }
-        if (current.phase == Phase.DIRECT) {
-            settlements.fail();
-        } else {
+        if (!route.isReplicated() && route.node().equals(node)) {
+            publishes.fail(PublishOutcome.UNKNOWN); // Also those behind a resumption are lost with the link.
+
+            giveUp();
+        } else if (current != null && current.route.node().equals(node)) {
             interrupted = current.port;
-            retry();
+            retry(current);
         }
     }
 
@@ -210,15 +209,11 @@ final class OriginQueue {
     // Attaching.
 
     private void resume() {
-        if (route.replicas() == null) {
-            settlements.fail(); // The previous leader has requeued the deliveries.
-            Attachment direct = new Attachment(route, Phase.DIRECT);
-            attachment = direct;
-            sendWaiting(direct);
-            return;
+        if (!route.isReplicated()) {
+            settlements.fail(); // Without epochs, a position may now name another message.
         }
         pause().isRetryScheduled = false;
-        Attachment next = new Attachment(route, Phase.RESUMING);
+        Attachment next = new Attachment(route);
         attachment = next;
         List<FailoverConsumer> resumed = consumers.toResume();
         List<Settlements.Held> claimed = settlements.toClaim();
@@ -244,30 +239,22 @@ final class OriginQueue {
     }
 
     private void refused(Attachment leader, QueueReply<?> reply) {
-        if (!leader.hasEnded()) {
-            expectsLeader |= reply instanceof QueueReply.NotLeader<?>;
-            retry();
+        if (leader.hasEnded()) {
+            return;
         }
-    }
-
-    /** The queue has got its first replica set, and keeps its leader for now. */
-    private void enrol(Attachment leader) {
-        pause();
-        leader.phase = Phase.ENROLLING;
-        leader.port.resume(loop, EmptyResumption.of(origin.origin), reply -> {
-            if (leader.hasEnded()) {
-                return;
-            } else if (reply instanceof QueueReply.Answered<Resumed> answered) {
-                open(leader, answered.value());
-            } else {
-                drain(leader);
-            }
-        });
+        boolean isNotLeader = reply instanceof QueueReply.NotLeader<?>;
+        expectsLeader |= isNotLeader && route.isReplicated();
+        if (isNotLeader || route.isReplicated()) {
+            retry(leader);
+        } else {
+            giveUp();
+        }
     }
 
     private void open(Attachment leader, Resumed resumed) {
         epoch = resumed.epoch();
         interrupted = null;
+        publishes.attach(leader);
         open(leader, resumed.nextPosition());
     }
 
@@ -283,8 +270,7 @@ final class OriginQueue {
     }
 
     private void sendWaiting(Attachment leader) {
-        pause = null;
-        expectsLeader = false;
+        endPause();
         queue.noteUp();
         publishes.sendWaiting(leader);
         settlements.sendWaiting(leader);
@@ -303,7 +289,7 @@ final class OriginQueue {
                         isCheckpointScheduled = false;
                         checkpoint();
                     },
-                    CHECKPOINT_MILLIS);
+                    route.isReplicated() ? CHECKPOINT_MILLIS : UNREPLICATED_CHECKPOINT_MILLIS);
         }
     }
 
@@ -315,7 +301,7 @@ final class OriginQueue {
         }
         long settled = settlements.sentCount();
         long sentInEpoch = route.epoch();
-        leader.port.checkpoint(loop, reply -> {
+        Receiver<QueueReply<Long>> answer = reply -> {
             if (leader.hasEnded()) {
                 return;
             } else if (reply instanceof QueueReply.Answered<Long> next) {
@@ -325,7 +311,12 @@ final class OriginQueue {
             } else {
                 resigned(leader);
             }
-        });
+        };
+        if (route.isReplicated()) {
+            leader.port.checkpoint(loop, answer);
+        } else {
+            leader.port.mark(loop, answer);
+        }
     }
 
     private void notePosition(long next) {
@@ -344,7 +335,7 @@ final class OriginQueue {
         loop.schedule(
                 () -> {
                     if (!leader.hasEnded()) {
-                        retry();
+                        retry(leader);
                     }
                 },
                 Retries.LEADER_WAIT_MILLIS);
@@ -352,10 +343,11 @@ final class OriginQueue {
 
     private void drain(Attachment leader) {
         pause();
-        expectsLeader = true;
+        expectsLeader |= route.isReplicated();
         leader.hasResigned = true;
         leader.phase = Phase.DRAINING;
         leader.port.stat(loop, reply -> {
+            expectsLeader |= !leader.hasEnded() && reply instanceof QueueReply.NotLeader<?>;
             leader.isDrained = true;
             answered(leader);
         });
@@ -364,16 +356,22 @@ final class OriginQueue {
     /** A leader has answered a publish or a request, which may have been its last answer. */
     void answered(Attachment leader) {
         if (leader.isDrained && !leader.hasEnded() && !publishes.isInFlight() && !requests.isInFlight()) {
-            retry();
+            retry(leader);
         }
     }
 
     /** Ends the attachment, and schedules the next attempt if the work may wait for it. */
-    private void retry() {
+    private void retry(Attachment leader) {
         Pause current = pause();
         detach();
+        if (!route.isReplicated()
+                && route.leadsTo(leader.route.site())
+                && !queue.record().isDeleted()) {
+            awaitCatalog(current);
+            return;
+        }
         long now = loop.nowMillis();
-        boolean mayWait = isQuorum() || expectsLeader || route.awaitsHandOver();
+        boolean mayWait = queue.failsOver() || expectsLeader || route.awaitsHandOver();
         if (queue.record().isDeleted()
                 || !mayWait
                 || queue.noteDown(now) >= FailoverQueue.TIMEOUT_MILLIS
@@ -391,20 +389,32 @@ final class OriginQueue {
                 Retries.delayMillis(now - Math.max(current.startMillis, epochMillis)));
     }
 
-    private Pause pause() {
-        if (pause != null) {
-            return pause;
-        }
-        Pause started = new Pause(loop.nowMillis());
-        pause = started;
+    /** A leader in epoch 0 refuses work only if the queue is being deleted or moved, or its node stops. */
+    private void awaitCatalog(Pause current) {
+        long lagMillis = route.isHere() ? 0 : CATALOG_LAG_MILLIS;
+
+        current.isRetryScheduled = true;
         loop.schedule(
                 () -> {
-                    if (pause == started) {
+                    if (pause == current && !route.isReplicated() && !expectsLeader) {
                         giveUp();
                     }
                 },
-                FailoverQueue.TIMEOUT_MILLIS);
-        return started;
+                Math.max(0, current.startMillis + lagMillis - loop.nowMillis()));
+    }
+
+    private Pause pause() {
+        if (pause == null) {
+            pause = new Pause(loop.nowMillis());
+            origin.pauses.begin(this);
+        }
+        return pause;
+    }
+
+    private void endPause() {
+        pause = null;
+        origin.pauses.end(this);
+        expectsLeader = false;
     }
 
     private void detach() {
@@ -415,9 +425,7 @@ final class OriginQueue {
         if (leader.hasConsumers()) {
             giveBack(leader.port, consumers.numbersAt(leader), settlements.atLeader());
         }
-        if (route.replicas() != null) {
-            leader.port.detach(loop);
-        }
+        leader.port.detach(loop);
         leader.phase = Phase.ENDED;
         attachment = null;
         publishes.detached();
@@ -437,18 +445,12 @@ final class OriginQueue {
     }
 
     /** Fails all work, by the rules for a queue that is down or deleted. */
-    private void giveUp() {
+    void giveUp() {
         detach();
-        pause = null;
-        expectsLeader = false;
-        boolean isDeleted = queue.record().isDeleted();
-        publishes.fail(isDeleted);
+        endPause();
+        publishes.fail(PublishOutcome.UNREACHABLE);
         settlements.fail();
-        consumers.fail(isDeleted);
+        consumers.fail(queue.record().isDeleted());
         requests.fail();
-    }
-
-    private boolean isQuorum() {
-        return queue.record().settings().quorum();
     }
 }

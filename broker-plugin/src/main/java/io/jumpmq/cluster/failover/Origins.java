@@ -25,12 +25,14 @@ public final class Origins {
     final class OriginLoop {
         final Loop loop;
         final Origin origin;
+        final Pauses pauses;
         private long keptBytes;
         private long reportedBytes;
 
         private OriginLoop(Loop loop, Origin origin) {
             this.loop = loop;
             this.origin = origin;
+            this.pauses = new Pauses(loop);
         }
 
         /** Charges unanswered publishes to the memory budget; a negative amount releases them. */

@@ -3,11 +3,16 @@ package io.jumpmq.cluster.failover;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishLedger;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.RouteStamp;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
-import io.jumpmq.cluster.failover.Attachment.Phase;
+import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.metrics.DropReason;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** One loop's unanswered publishes to one queue: numbered, kept, and sent in order to each leader until one answers. */
@@ -25,15 +30,48 @@ final class Publishes {
         /** No leader has given it a lower position. */
         long position = Resumption.NO_RESENDS;
 
+        long sentMillis;
+
         Kept(Message message, @Nullable Publication publication) {
             this.message = message;
             this.publication = publication;
         }
     }
 
+    /** Receives the answers of one leader. */
+    private final class Answers implements PublishLedger, Publication.Settlement {
+        private final Attachment leader;
+
+        Answers(Attachment leader) {
+            this.leader = leader;
+        }
+
+        @Override
+        public void settled(Publication sent, PublishOutcome outcome) {
+            answered(sent.sequenceNumber(), outcome);
+        }
+
+        @Override
+        public void answered(long number, PublishOutcome outcome) {
+            onAnswer(leader, number, outcome);
+        }
+
+        @Override
+        public QueueLag lag() {
+            QueueLag[] sum = {QueueLag.NONE};
+            kept.forEach((number, publish) -> {
+                if (publish.attempts > 0 && awaitsSafety(publish)) {
+                    long ageMillis = owner.loop.nowMillis() - publish.sentMillis;
+                    sum[0] = sum[0].and(new QueueLag(1, publish.message.footprint(), ageMillis));
+                }
+            });
+            return sum[0];
+        }
+    }
+
     private final OriginQueue owner;
     private final UnackedDeliveries<Kept> kept = new UnackedDeliveries<>();
-    private Publication.@Nullable Settlement answers;
+    private @Nullable Answers answers;
     private int inFlight;
     private long bytes;
     private boolean isFull;
@@ -54,10 +92,7 @@ final class Publishes {
     /** @param publication null if the publisher wants no answer */
     void add(Message message, @Nullable Publication publication) {
         Attachment leader = owner.attachment();
-        if (leader != null && leader.phase == Phase.DIRECT) {
-            passThrough(leader, message, publication);
-            return;
-        }
+
         owner.refreshPosition();
         Kept publish = new Kept(message, publication);
         long number = kept.add(publish);
@@ -66,14 +101,6 @@ final class Publishes {
             send(leader, number, publish);
         } else {
             owner.requireLeader();
-        }
-    }
-
-    private void passThrough(Attachment leader, Message message, @Nullable Publication publication) {
-        if (publication == null) {
-            leader.port.publish(owner.loop, message);
-        } else {
-            leader.port.publish(owner.loop, publication);
         }
     }
 
@@ -88,14 +115,16 @@ final class Publishes {
         return lowest[0];
     }
 
+    /** A leader has answered the resumption. */
+    void attach(Attachment leader) {
+        answers = new Answers(leader);
+        leader.port.attach(owner.loop, answers);
+    }
+
     void sendWaiting(Attachment leader) {
-        if (leader.phase == Phase.DIRECT) {
-            kept.takeUpTo(kept.nextTag() - 1, (number, publish) -> {
-                count(-publish.message.footprint());
-                passThrough(leader, publish.message, publish.publication);
-            });
-        }
-        kept.forEach((number, publish) -> {
+        Map<Long, Kept> waiting = new LinkedHashMap<>();
+        kept.forEach(waiting::put);
+        waiting.forEach((number, publish) -> {
             if (publish.position != Resumption.NO_RESENDS) {
                 owner.queue.origins().countResent();
             }
@@ -104,24 +133,35 @@ final class Publishes {
     }
 
     private void send(Attachment leader, long number, Kept publish) {
-        if (answers == null) {
-            answers = (sent, outcome) -> onAnswer(leader, sent.sequenceNumber(), outcome);
-        }
         Publication client = publish.publication;
+        Detour detour = owner.queue.detour();
+        if (detour != null && detour.publish(owner.loop, publish.message, client)) {
+            kept.take(number);
+            count(-publish.message.footprint());
+            return;
+        }
         Publication sent = new Publication(
                 publish.message,
                 number,
-                client == null ? kept.size() : client.unconfirmed(),
+                client == null ? 0 : client.unconfirmed(),
                 client != null && client.retriesRefusal(),
                 1,
                 owner.loop,
-                answers);
+                Objects.requireNonNull(answers));
+        sent.routedBy(client == null ? RouteStamp.NONE : client.route());
         leader.port.publish(
-                owner.loop, new NumberedPublish(owner.origin.origin.id(), number, publish.attempts > 0, sent));
+                owner.loop,
+                new NumberedPublish(
+                        owner.origin.origin.id(), number, publish.attempts > 0, awaitsSafety(publish), false, sent));
         publish.attempts++;
         publish.position = Math.min(publish.position, owner.position());
+        publish.sentMillis = owner.loop.nowMillis();
         inFlight++;
-        owner.checkpointSoon();
+    }
+
+    /** A hand-over keeps all that the leader has enqueued, but a failover only what is safe. */
+    private boolean awaitsSafety(Kept publish) {
+        return publish.publication != null || owner.queue.failsOver();
     }
 
     private void onAnswer(Attachment leader, long number, PublishOutcome outcome) {
@@ -145,10 +185,15 @@ final class Publishes {
         inFlight = 0;
     }
 
-    void fail(boolean isDeleted) {
+    /** @param ifUnsent the outcome of those that no leader can have taken */
+    void fail(PublishOutcome ifUnsent) {
+        boolean isDeleted = owner.queue.record().isDeleted();
         kept.takeUpTo(kept.nextTag() - 1, (number, publish) -> {
-            PublishOutcome lost = publish.attempts > 0 ? PublishOutcome.UNKNOWN : PublishOutcome.UNREACHABLE;
+            PublishOutcome lost = publish.attempts > 0 ? PublishOutcome.UNKNOWN : ifUnsent;
             finish(publish, isDeleted ? PublishOutcome.DELETED : lost);
+            if (publish.publication == null && !isDeleted) {
+                owner.queue.route().port().countDrop();
+            }
         });
     }
 

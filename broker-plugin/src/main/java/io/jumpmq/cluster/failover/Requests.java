@@ -6,7 +6,6 @@ import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Settlement;
-import io.jumpmq.cluster.failover.Attachment.Phase;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -143,8 +142,7 @@ final class Requests {
             if (reply instanceof QueueReply.Answered<R> answered) {
                 open.remove(this);
                 answer.receive(new QueueReply.Answered<>(call.accept(answered.value())));
-            } else if (leader.phase == Phase.DIRECT) {
-                fail();
+
             } else {
                 if (!isRepeatable && reply instanceof QueueReply.Unreachable<R>) {
                     fail();

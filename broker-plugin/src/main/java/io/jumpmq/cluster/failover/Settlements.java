@@ -10,7 +10,6 @@ import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
-import io.jumpmq.cluster.failover.Attachment.Phase;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Settlements {
     private static final byte[] EMPTY = {};
+
+    /** A checkpoint after this many settlements keeps the ledger of a fast consumer small. */
+    private static final int CHECKPOINT_SETTLEMENTS = 4_096;
 
     /** A delivery. It does not keep the message. */
     static final class Held {
@@ -133,18 +135,13 @@ final class Settlements {
     }
 
     /** See {@link QueuePort#watchSettlement}. */
-    boolean watch(Delivery delivery, Receiver<Boolean> safe) {
-        Attachment leader = owner.attachment();
-        if (leader != null && leader.phase == Phase.DIRECT) {
-            return false;
-        }
+    void watch(Delivery delivery, Receiver<Boolean> safe) {
         Held held = unsettled.get(tagOf(delivery));
         if (held == null) {
             owner.loop.send(owner.loop, safe, false);
         } else {
             held.watcher = safe;
         }
-        return true;
     }
 
     void settle(Settlement how, Delivery delivery) {
@@ -187,7 +184,7 @@ final class Settlements {
         } else if (leader == null) {
             unsent.add(held);
             owner.requireLeader();
-        } else if (leader.phase != Phase.DIRECT) {
+        } else {
             sent(held, how);
         }
         return held;
@@ -218,7 +215,7 @@ final class Settlements {
         held.wasSent = true;
         unsafe.add(held);
         sentCount++;
-        if (held.watcher == null) {
+        if (held.watcher == null && sentCount % CHECKPOINT_SETTLEMENTS != 0) {
             owner.checkpointSoon();
         } else if (!isCheckpointDue) {
             isCheckpointDue = true;
@@ -316,7 +313,7 @@ final class Settlements {
 
     void sendWaiting(Attachment leader) {
         if (!unsafe.isEmpty()) {
-            owner.checkpoint(); // For those that were sent while the queue got its replica set.
+            owner.checkpoint(); // For those that were sent while the position was refreshed.
         }
         Map<Settlement, List<Delivery>> byKind = new LinkedHashMap<>();
         for (Held held : unsent) {

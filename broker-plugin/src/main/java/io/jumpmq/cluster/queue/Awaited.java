@@ -1,5 +1,7 @@
 package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 
 /**
@@ -20,6 +22,12 @@ final class Awaited {
 
     static int of(int unconfirmed) {
         return 1 + Integer.SIZE - Integer.numberOfLeadingZeros(unconfirmed);
+    }
+
+    /** The publication that a received byte describes. */
+    static Publication publication(
+            int awaited, Message message, long number, Loop loop, Publication.Settlement answers) {
+        return new Publication(message, number, unconfirmed(awaited), awaited == RETRIES_REFUSAL, 1, loop, answers);
     }
 
     /** Rounded down to a power of two. */

@@ -21,9 +21,9 @@ import io.jumpmq.broker.runtime.QueueRegistry;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.failover.FailoverQueue;
-import io.jumpmq.cluster.failover.LegacyMove;
 import io.jumpmq.cluster.failover.Origins;
 import io.jumpmq.cluster.failover.Route;
+import io.jumpmq.cluster.legacy.LegacyMove;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.replication.Replicas;
@@ -148,7 +148,7 @@ public final class ClusterQueues implements QueuePlacement {
         replicas().update(queue);
         FailoverQueue port = new FailoverQueue(queue, route(queue, here, null), parts().origins);
         followMove(queue, here, port, port.route());
-        connect(queue, port, nodes(port.route()));
+        connect(queue, port, port.route().replicas().nodes());
         return port;
     }
 
@@ -158,7 +158,7 @@ public final class ClusterQueues implements QueuePlacement {
         FailoverQueue port = (FailoverQueue) queue.port();
         Route before = port.route();
         Route next = route(queue, here, before.leadsTo(queue.site()) ? before : null);
-        connect(queue, port, nodes(next));
+        connect(queue, port, next.replicas().nodes());
         followMove(queue, here, port, next);
         port.follow(next);
         if (!before.leadsTo(next.site())) {
@@ -210,18 +210,18 @@ public final class ClusterQueues implements QueuePlacement {
     /** @param before the previous route, if it led to the same replica */
     private Route route(QueueRecord queue, QueueRegistry here, @Nullable Route before) {
         QueueSite site = queue.site();
-        ReplicaSet set = queue.replicas();
+        ReplicaSet set = Objects.requireNonNullElseGet(queue.replicas(), () -> ReplicaSet.implicit(site));
         NodeId node = site.node().node();
         if (!node.equals(self.node())) {
-            return new Route(site, set, false, before != null ? before.leader() : remote(queue, site));
+            return new Route(set, false, before != null ? before.leader() : remote(queue, site));
         }
         LeaderPort absent = absent(queue);
         Supplier<LeaderPort> lookUp = () -> Objects.requireNonNullElse(here.localQueue(site.id()), absent);
-        if (set != null) {
-            return new Route(site, set, true, lookUp);
+        if (set.epoch() > 0) {
+            return new Route(set, true, lookUp);
         }
         LeaderPort only = lookUp.get(); // Absent if it ended with an earlier incarnation of this node.
-        return new Route(site, null, only != absent, () -> only);
+        return new Route(set, true, () -> only);
     }
 
     private Supplier<LeaderPort> remote(QueueRecord queue, QueueSite site) {
@@ -235,11 +235,6 @@ public final class ClusterQueues implements QueuePlacement {
         if (route.leader().get() instanceof RemoteQueue remote) {
             remote.close();
         }
-    }
-
-    private static List<NodeId> nodes(Route route) {
-        ReplicaSet set = route.replicas();
-        return set == null ? List.of(route.site().node().node()) : set.nodes();
     }
 
     /** Keeps lanes open to the other nodes among these, for this queue. */

@@ -5,7 +5,6 @@ import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
-import io.jumpmq.broker.queue.port.ConfirmWindow;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
@@ -17,17 +16,17 @@ import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.util.collection.LongObjectHashMap;
+import io.netty.util.collection.LongObjectMap;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 
-/**
- * What a loop of another node publishes to queues that run here. It is told when a turn ends how much has been taken over, which is its room for more,
- * and up to where everything is safe. While this node can take no more, or not for long, nothing counts as taken over.
- */
-final class HostedPublishes implements ConfirmWindow.Output {
+/** Passes a remote origin's publishes to this node's leaders, and reports their outcomes at the end of each turn. */
+final class HostedPublishes {
     /** So much later it is looked again whether this node can take more. */
     private static final int CONGESTED_MILLIS = 20;
 
@@ -37,10 +36,12 @@ final class HostedPublishes implements ConfirmWindow.Output {
     private final Outbox outbox;
     private final MessageReader reader;
     private final RouteCheck routes;
-    private final ConfirmWindow window = new ConfirmWindow();
-    private final Publication.Settlement settlement = this::onSettled;
-    /** The outcomes that are not acceptances, until they are sent. */
-    private final Map<Long, PublishOutcome> failures = new HashMap<>();
+    private final OldOriginAdapter adapter;
+
+    /** By the store ids of the attached queues. */
+    private final LongObjectMap<OutcomeRun> outcomes = new LongObjectHashMap<>();
+
+    private final List<OutcomeRun> unflushed = new ArrayList<>();
 
     /** Queues whose publishers were told to pause, by their ids. */
     private final Map<Long, QueuePort> throttled = new HashMap<>();
@@ -59,6 +60,7 @@ final class HostedPublishes implements ConfirmWindow.Output {
         this.node = node;
         this.loop = loop;
         this.outbox = outbox;
+        this.adapter = new OldOriginAdapter(outbox);
         this.reader = new MessageReader(formats);
         this.routes = new RouteCheck(broker);
     }
@@ -67,61 +69,55 @@ final class HostedPublishes implements ConfirmWindow.Output {
         return routes;
     }
 
-    void publish(long id, QueuePort queue, ByteBuf in) {
-        int start = in.readerIndex();
-        int awaited = in.readUnsignedByte();
-        publish(id, queue, reader.read(in), awaited, nextNumber(), in.readerIndex() - start);
+    void attach(long id) {
+        outcomes.put(id, new OutcomeRun(id, outbox, unflushed));
     }
 
-    /** Reads a message that has to wait for its queue. What this answers publishes it; until then, it takes room. */
-    Runnable defer(long id, Supplier<QueuePort> queue, ByteBuf in) {
-        int start = in.readerIndex();
-        int awaited = in.readUnsignedByte();
-        Message message = reader.read(in);
-        long number = nextNumber();
-        int bytes = in.readerIndex() - start;
-        return () -> publish(id, queue.get(), message, awaited, number, bytes);
+    void detach(long id) {
+        OutcomeRun run = outcomes.remove(id);
+        if (run != null) {
+            run.close();
+        }
     }
 
     /** @param origin the one that has resumed over this lane */
-    void publishNumbered(long id, LeaderPort leader, long origin, ByteBuf in) {
+    void enqueue(Order order, long id, LeaderPort leader, long origin, ByteBuf in) {
+        Publication.Settlement answers = order == Order.ENQUEUE
+                ? Objects.requireNonNull(outcomes.get(id), "a publish without a resumption")
+                : adapter.nextPublish();
         int start = in.readerIndex();
-        long number = in.readLong();
-        boolean resent = in.readBoolean();
-        int awaited = in.readUnsignedByte();
-        Publication publication = publication(reader.read(in), nextNumber(), awaited);
+        NumberedPublish publish = PublishCodec.read(in, origin, reader, loop, answers);
         count(id, leader, in.readerIndex() - start);
         // Only the leader knows whether an earlier attempt arrived; if so, a refusal would put a copy in another queue.
-        boolean isStale = routes.refuses(id, leader, publication.message());
-        leader.publish(loop, new NumberedPublish(origin, number, resent, isStale, publication));
-        outbox.wake();
+        leader.publish(loop, routes.refuses(id, leader, publish.publication().message()) ? publish.asStale() : publish);
     }
 
-    private Publication publication(Message message, long number, int awaited) {
-        boolean retriesRefusal = awaited == Awaited.RETRIES_REFUSAL;
-        return new Publication(message, number, Awaited.unconfirmed(awaited), retriesRefusal, 1, loop, settlement);
+    /** Reads an {@link Order#PUBLISH}, and returns the action that applies it. */
+    Runnable readUnnumbered(long id, Supplier<QueuePort> leader, ByteBuf in) {
+        int start = in.readerIndex();
+        int awaited = in.readUnsignedByte();
+        Publication publication = Awaited.publication(awaited, reader.read(in), 0, loop, adapter.nextPublish());
+        int bytes = in.readerIndex() - start;
+        return () -> {
+            QueuePort queue = leader.get();
+            count(id, queue, bytes);
+            if (awaited == Awaited.NOT) {
+                queue.publish(loop, publication.message());
+                publication.settle(PublishOutcome.ACCEPTED, true);
+            } else if (routes.refuses(id, queue, publication.message())) {
+                publication.settle(PublishOutcome.STALE, false);
+            } else {
+                queue.publish(loop, publication);
+            }
+        };
     }
 
     private void count(long id, QueuePort queue, int bytes) {
         if (queue.isThrottled() && throttled.put(id, queue) == null) {
             tellThrottle(id, true);
         }
+        receivedNumber++;
         receivedBytes += bytes;
-    }
-
-    private void publish(long id, QueuePort queue, Message message, int awaited, long number, int bytes) {
-        count(id, queue, bytes);
-        if (awaited != Awaited.NOT) {
-            Publication publication = publication(message, number, awaited);
-            if (routes.refuses(id, queue, message)) {
-                onSettled(publication, PublishOutcome.STALE);
-            } else {
-                queue.publish(loop, publication);
-            }
-        } else {
-            queue.publish(loop, message);
-            window.settle(number, true);
-        }
         outbox.wake();
     }
 
@@ -131,11 +127,12 @@ final class HostedPublishes implements ConfirmWindow.Output {
         in.skipBytes(3 * Long.BYTES + 2 * Integer.BYTES);
         Message message = reader.read(in);
         receivedBytes += in.readerIndex() - start;
-        queue.publish(loop, new Publication(message, nextNumber(), 1, loop, settlement));
+        receivedNumber++;
+        queue.publish(loop, new Publication(message, 0, 1, loop, adapter.nextPublish()));
         outbox.wake();
     }
 
-    /** Somebody here waits for it, or did. */
+    /** Delivers a direct reply to its consumer. */
     void reply(ByteBuf in) {
         if (!broker.replies().deliverHere(loop, read(in))) {
             broker.counters().drops().count(DropReason.REPLY_UNDELIVERABLE, "node " + node, 1);
@@ -151,22 +148,18 @@ final class HostedPublishes implements ConfirmWindow.Output {
         return message;
     }
 
-    /** Whether somebody here waits for replies at an address. */
+    /** Answers whether a direct reply address has a consumer. */
     void isAwaited(ByteBuf in) {
         String address = Wire.readString(in);
         boolean isAwaited = broker.replies().isOpen(address);
         outbox.answer(in.readLong(), new QueueReply.Answered<>(isAwaited), ByteBuf::writeBoolean);
     }
 
-    private long nextNumber() {
-        receivedNumber = window.open();
-        return receivedNumber;
-    }
-
     private void tellHave() {
-        if (takenBytes != toldTakenBytes || window.oldest() - 1 != toldSafe) {
+        long safe = adapter.flush();
+        if (takenBytes != toldTakenBytes || safe != toldSafe) {
             toldTakenBytes = takenBytes;
-            toldSafe = window.oldest() - 1;
+            toldSafe = safe;
             outbox.begin(Report.HAVE, toldSafe).writeLong(takenBytes);
             outbox.end();
         }
@@ -176,18 +169,10 @@ final class HostedPublishes implements ConfirmWindow.Output {
         }
     }
 
-    private void onSettled(Publication publication, PublishOutcome outcome) {
-        long number = publication.sequenceNumber();
-        if (outcome != PublishOutcome.ACCEPTED) { // The sender's catalog tells whether a queue was deleted.
-            failures.put(number, outcome == PublishOutcome.DELETED ? PublishOutcome.UNREACHABLE : outcome);
-        }
-        window.settle(number, outcome == PublishOutcome.ACCEPTED);
-        outbox.wake();
-    }
-
-    /** When a turn ends. */
+    /** Called at the end of each turn. */
     void writeAnswers() {
-        window.flush(this);
+        unflushed.forEach(OutcomeRun::flush);
+        unflushed.clear();
         Congestion congestion = broker.backpressure().congestion();
         if (congestion == Congestion.NONE) {
             takenBytes = receivedBytes;
@@ -223,23 +208,5 @@ final class HostedPublishes implements ConfirmWindow.Output {
             Wire.writeString(outbox.begin(Report.CONGESTION, 0), alarm);
             outbox.end();
         }
-    }
-
-    /** Those before the oldest that is open are told together. */
-    @Override
-    public void ack(long number, boolean multiple) {
-        if (number > window.oldest()) {
-            tell(number, PublishOutcome.ACCEPTED);
-        }
-    }
-
-    @Override
-    public void nack(long number) {
-        tell(number, Objects.requireNonNull(failures.remove(number)));
-    }
-
-    private void tell(long number, PublishOutcome outcome) {
-        Numbers.PUBLISH_OUTCOMES.write(outbox.begin(Report.OUTCOME, number), outcome);
-        outbox.end();
     }
 }

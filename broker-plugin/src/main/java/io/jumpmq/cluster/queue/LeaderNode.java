@@ -154,6 +154,11 @@ final class LeaderNode {
         drops.count(reason, place, messages);
     }
 
+    /** Counts a dropped message in the statistics of the link only. */
+    void countDrop() {
+        dropped.increment();
+    }
+
     /** Whether every loop can send to its queues. */
     boolean isReachable() {
         return links.stream().noneMatch(LeaderLink::isDown);

@@ -31,7 +31,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
 
     /**
      * Version 2 adds {@link Order#INTERRUPT}, {@link Order#DELETE} and {@link Settlement#DEFER}; version 3 adds {@link Order#RESUME} and
-     * the orders up to {@link Order#AWAIT_CAPACITY}; version 4 adds {@link Order#SET_PREFETCH} and
+     * the orders up to {@link Order#AWAIT_CAPACITY}; version 4 adds the later orders and
      * {@link #RESUMPTION_REQUEST}.
      */
     static final int PROTOCOL = 4;
@@ -68,7 +68,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.WATCH,
             Order.UNWATCH,
             Order.AWAIT_CAPACITY,
-            Order.SET_PREFETCH));
+            Order.SET_PREFETCH,
+            Order.ENQUEUE));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.HAVE,
@@ -83,7 +84,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Report.ANSWER,
             Report.FIGURES,
             Report.THROTTLE,
-            Report.STANDBY));
+            Report.STANDBY,
+            Report.OUTCOMES));
 
     static final Numbers<Settlement> SETTLEMENTS = new Numbers<>(
             List.of(Settlement.ACK, Settlement.REJECT, Settlement.REQUEUE, Settlement.RELEASE, Settlement.DEFER));

@@ -2,6 +2,7 @@ package io.jumpmq.cluster.queue;
 
 /** The kinds of record from an origin to a leader's node. Each record names a queue. */
 enum Order {
+    /** A publish without a resumption, which the lane numbers: see {@link OldLeaderAdapter}. */
     PUBLISH,
     /** A message of a moving queue. Only nodes of earlier versions send it. */
     TAKE,
@@ -28,6 +29,7 @@ enum Order {
     /** Binds the lane to the queue's current leader, until {@link #DETACH}. This and the following: since version 3. */
     RESUME,
     DETACH,
+    /** As {@link #ENQUEUE}, but answered by the lane's numbers. */
     NUMBERED_PUBLISH,
     CHECKPOINT,
     /** As {@link #FIGURES}, now and after each change, until {@link #UNWATCH}. */
@@ -35,5 +37,7 @@ enum Order {
     UNWATCH,
     AWAIT_CAPACITY,
     /** Since version 4. */
-    SET_PREFETCH
+    SET_PREFETCH,
+    /** A publish with its origin's number, answered by {@link Report#OUTCOMES}. Since version 4. */
+    ENQUEUE
 }

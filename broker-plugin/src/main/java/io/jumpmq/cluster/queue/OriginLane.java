@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishLedger;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Resumed;
@@ -33,12 +34,12 @@ import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The origin's end of a lane to a node that leads queues; {@link QueueHost} is the other end. When the lane closes, its
@@ -68,6 +69,8 @@ final class OriginLane implements LaneHandler {
     private final BatchReader batches;
     private final MessageReader reader;
     private final SentPublishes publishes;
+    private final OldLeaderAdapter adapter;
+    private final LongObjectMap<PublishLedger> ledgers = new LongObjectHashMap<>();
     private final PendingRequests requests = new PendingRequests();
     private final LongObjectMap<Consumer> consumers = new LongObjectHashMap<>();
     private final TagRuns acknowledged = new TagRuns();
@@ -88,6 +91,7 @@ final class OriginLane implements LaneHandler {
         this.batches = new BatchReader(peer.self());
         this.reader = new MessageReader(peer.formats());
         this.publishes = new SentPublishes(peer, loop);
+        this.adapter = new OldLeaderAdapter(this, peer, loop);
     }
 
     boolean isOpen() {
@@ -127,19 +131,47 @@ final class OriginLane implements LaneHandler {
         outbox.end();
     }
 
-    /** @param publication null: its publisher wants no answer */
-    void publish(RemoteQueue queue, Message message, @Nullable Publication publication) {
-        publishes.write(begin(Order.PUBLISH, queue.id()), queue, message, publication);
+    void publish(long queue, Publication publication) {
+        adapter.publish(queue, publication);
+    }
+
+    void publish(long queue, NumberedPublish publish) {
+        if (peerVersion >= 4) {
+            write(Order.ENQUEUE, queue, publish);
+        } else {
+            adapter.publish(queue, publish);
+        }
+    }
+
+    void write(Order order, long queue, NumberedPublish publish) {
+        publishes.write(begin(order, queue), publish);
         outbox.end();
     }
 
-    void publish(RemoteQueue queue, NumberedPublish publish) {
-        publishes.write(begin(Order.NUMBERED_PUBLISH, queue.id()), queue, publish);
+    void write(long queue, Publication publication) {
+        publishes.write(begin(Order.PUBLISH, queue), publication);
         outbox.end();
+    }
+
+    void attach(long queue, PublishLedger ledger) {
+        ledgers.put(queue, ledger);
+    }
+
+    void detach(long queue) {
+        ledgers.remove(queue);
+        if (speaksVersion3()) {
+            tell(Order.DETACH, queue);
+        } else {
+            adapter.detach(queue);
+        }
     }
 
     /** @param outlivesLane whether the leader is to wait for another resumption if this lane breaks */
     void resume(long queue, Resumption resumption, boolean outlivesLane, Receiver<QueueReply<Resumed>> answer) {
+        if (!speaksVersion3()) {
+            adapter.resume(queue, resumption, outlivesLane, answer);
+            return;
+        }
         List<Long> numbers = new ArrayList<>();
         for (Resumption.Consumer resumed : resumption.consumers()) {
             long consumer = peer.newConsumer(resumed.terms().tag());
@@ -384,8 +416,12 @@ final class OriginLane implements LaneHandler {
             Report report = Numbers.REPORTS.read(in);
             long subject = in.readLong();
             switch (report) {
-                case HAVE -> publishes.have(subject, in.readLong());
-                case OUTCOME -> publishes.settled(subject, Numbers.PUBLISH_OUTCOMES.read(in));
+                case OUTCOMES -> OutcomeRun.read(in, ledgers.get(subject));
+                case HAVE -> {
+                    publishes.have(subject, in.readLong());
+                    adapter.acceptedUpTo(subject);
+                }
+                case OUTCOME -> adapter.answered(subject, Numbers.PUBLISH_OUTCOMES.read(in));
                 case CONGESTION -> link.onAlarm(Wire.readString(in));
                 case THROTTLE -> link.onThrottle(subject, in.readBoolean());
                 case ANSWER -> requests.complete(subject, in);
@@ -413,6 +449,7 @@ final class OriginLane implements LaneHandler {
         if (version >= 4) {
             outbox.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
         }
+        adapter.versionAnnounced();
     }
 
     private void toConsumer(Report report, long number, ByteBuf in) {
@@ -445,7 +482,10 @@ final class OriginLane implements LaneHandler {
 
     /** Unanswered publishes, by queue. */
     Map<Long, QueueLag> lags() {
-        return publishes.lags();
+        Map<Long, QueueLag> lags = new HashMap<>();
+        ledgers.forEach((queue, ledger) -> lags.put(queue, ledger.lag()));
+        lags.values().removeIf(QueueLag.NONE::equals);
+        return lags;
     }
 
     QueueLag unreceived() {
@@ -464,7 +504,8 @@ final class OriginLane implements LaneHandler {
     void giveUp() {
         isGivenUp = true;
         outbox.close();
-        publishes.giveUp(isOpen ? PublishOutcome.UNKNOWN : PublishOutcome.UNREACHABLE);
+        publishes.close();
+        adapter.failAll(isOpen ? PublishOutcome.UNKNOWN : PublishOutcome.UNREACHABLE);
         List<Consumer> served = new ArrayList<>(consumers.values());
         consumers.keySet().forEach(peer::forget);
         consumers.clear();

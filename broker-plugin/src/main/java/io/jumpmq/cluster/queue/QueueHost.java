@@ -20,10 +20,12 @@ import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The leader's end of an {@link OriginLane}: applies a remote origin's orders to this node's queues. */
@@ -35,6 +37,9 @@ final class QueueHost implements LaneHandler {
 
     /** A router that has claims counts as connected for this long after its lane. By then it has closed its clients. */
     private static final int LINGER_MILLIS = 5_000;
+
+    /** Orders that are never deferred, because their queue has answered an earlier one. */
+    private static final Set<Order> FOLLOW_AN_ANSWER = EnumSet.of(Order.ENQUEUE, Order.NUMBERED_PUBLISH, Order.TAKE);
 
     private record Deferred(long queue, Runnable order, long sinceMillis) {}
 
@@ -201,7 +206,7 @@ final class QueueHost implements LaneHandler {
             int end = in.readInt() + in.readerIndex();
             Order order = Numbers.ORDERS.read(in);
             long queue = in.readLong();
-            if (queue <= known || order == Order.NUMBERED_PUBLISH || order == Order.TAKE) { // These follow an answer.
+            if (queue <= known || FOLLOW_AN_ANSWER.contains(order)) {
                 apply(order, queue, in);
             } else {
                 deferred.add(new Deferred(queue, defer(order, queue, in, end), loop.nowMillis()));
@@ -213,7 +218,7 @@ final class QueueHost implements LaneHandler {
     /** Defers an order. A message is decoded at once, because its encoding refers to the previous one. */
     private Runnable defer(Order order, long queue, ByteBuf in, int end) {
         if (order == Order.PUBLISH) {
-            return publishes.defer(queue, () -> queue(queue), in);
+            return publishes.readUnnumbered(queue, () -> queue(queue), in);
         }
         ByteBuf rest = Unpooled.copiedBuffer(in.readSlice(end - in.readerIndex()));
         return () -> apply(order, queue, rest);
@@ -266,7 +271,7 @@ final class QueueHost implements LaneHandler {
 
     private void apply(Order order, long id, ByteBuf in) {
         switch (order) {
-            case PUBLISH -> publishes.publish(id, queue(id), in);
+            case PUBLISH -> publishes.readUnnumbered(id, () -> queue(id), in).run();
             case TAKE -> publishes.take(queue(id), in);
             case ANNOTATE ->
                 deliveries.annotate(in.readLong(), publishes.read(in).header());
@@ -308,7 +313,7 @@ final class QueueHost implements LaneHandler {
             case UNWATCH -> figures.unwatch(id);
             case RESUME -> resume(id, in);
             case DETACH -> detach(id);
-            case NUMBERED_PUBLISH -> publishes.publishNumbered(id, attached(id), origin, in);
+            case ENQUEUE, NUMBERED_PUBLISH -> publishes.enqueue(order, id, attached(id), origin, in);
             case CHECKPOINT -> {
                 long requestId = in.readLong();
                 attached(id).checkpoint(loop, reply -> outbox.answer(requestId, reply, ByteBuf::writeLong));
@@ -329,6 +334,7 @@ final class QueueHost implements LaneHandler {
         detach(id);
         LeaderPort leader = current(id);
         attached.put(id, leader);
+        publishes.attach(id);
         if (received.outlivesLane()) {
             outlivingLane.put(leader, id);
         }
@@ -346,6 +352,7 @@ final class QueueHost implements LaneHandler {
     private void detach(long id) {
         outlivingLane.remove(attached.remove(id));
         queues.remove(id);
+        publishes.detach(id);
     }
 
     private LeaderPort attached(long id) {

@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishLedger;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
@@ -68,12 +69,12 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void publish(Loop from, Message message) {
-        OriginLane lane = peer.lane(from);
-        if (lane == null) {
-            unreachable.publish(from, message);
-        } else {
-            lane.publish(this, message, null);
-        }
+        publish(from, new Publication(message, 0, 1, from, (sent, outcome) -> {
+            DropReason reason = outcome.dropReason();
+            if (reason != null) {
+                peer.countDropped(reason, record, 1);
+            }
+        }));
     }
 
     @Override
@@ -82,7 +83,7 @@ final class RemoteQueue implements LeaderPort {
         if (lane == null) {
             unreachable.publish(from, publication);
         } else {
-            lane.publish(this, publication.message(), publication);
+            lane.publish(id, publication);
         }
     }
 
@@ -92,7 +93,7 @@ final class RemoteQueue implements LeaderPort {
         if (lane == null) {
             unreachable.publish(from, publish);
         } else {
-            lane.publish(this, publish);
+            lane.publish(id, publish);
         }
     }
 
@@ -123,10 +124,23 @@ final class RemoteQueue implements LeaderPort {
     }
 
     @Override
+    public void attach(Loop from, PublishLedger ledger) {
+        OriginLane lane = peer.lane(from);
+        if (lane != null) {
+            lane.attach(id, ledger);
+        }
+    }
+
+    @Override
+    public void countDrop() {
+        peer.countDrop();
+    }
+
+    @Override
     public void detach(Loop from) {
         OriginLane lane = peer.lane(from);
         if (lane != null) {
-            lane.tell(Order.DETACH, id);
+            lane.detach(id);
         }
     }
 
@@ -353,15 +367,6 @@ final class RemoteQueue implements LeaderPort {
     void close() {
         isClosed = true;
         peer.remove(this);
-    }
-
-    /** Whether this node has heard that the queue is not there any more: it has another leader, or {@linkplain #isDeleted none}. */
-    boolean isClosed() {
-        return isClosed;
-    }
-
-    boolean isDeleted() {
-        return record.isDeleted();
     }
 
     @Override

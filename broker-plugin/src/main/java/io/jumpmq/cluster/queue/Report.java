@@ -20,5 +20,7 @@ enum Report {
     ANSWER,
     FIGURES,
     /** Whether a consumer of an elastic queue stands by. Since version 3. */
-    STANDBY
+    STANDBY,
+    /** The common outcome of a run of publishes to one queue, by their origin's numbers. Since version 4. */
+    OUTCOMES
 }

@@ -2,8 +2,10 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.rabbitmq.qpid.protonj2.client.Client;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.QueueSite;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Fetched;
@@ -194,7 +196,7 @@ class OriginFailoverTest {
         test.node.advance(100);
         test.failOver();
         test.run(() ->
-                port.follow(new Route(new QueueSite(queue.site().node(), 99), queue.replicas(), true, test::leader)));
+                port.follow(new Route(ReplicaSet.of(new QueueSite(queue.site().node(), 99), 1), true, test::leader)));
         commit("1");
 
         assertThat(test.here.heard).containsExactly("1", "2");
@@ -214,7 +216,7 @@ class OriginFailoverTest {
     }
 
     private Route route() {
-        return new Route(queue.site(), queue.replicas(), true, test::leader);
+        return new Route(queue.replicas(), true, test::leader);
     }
 
     private void followCatalog() {

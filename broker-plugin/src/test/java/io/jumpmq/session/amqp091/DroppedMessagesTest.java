@@ -123,6 +123,8 @@ class DroppedMessagesTest {
     void aMessageForAQueueThatItsNodeHasDeletedIsCounted() {
         nodes.delete("far", nodes.far);
         client.play(publish("routing-key=far"));
+        nodes.delete("far", nodes.near);
+        nodes.near.settle();
         assertDropped(Map.of(DropReason.QUEUE_DELETED, 1L));
     }
 }

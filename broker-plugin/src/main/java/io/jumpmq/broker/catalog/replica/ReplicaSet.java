@@ -63,10 +63,19 @@ public record ReplicaSet(
 
     /** The set of a queue that has had only this replica so far. */
     public static ReplicaSet of(QueueSite site, int size) {
+        return of(site, size, 1);
+    }
+
+    /** The set of a queue for which the catalog records none: one replica, in epoch 0. */
+    public static ReplicaSet implicit(QueueSite site) {
+        return of(site, 1, 0);
+    }
+
+    private static ReplicaSet of(QueueSite site, int size, long epoch) {
         NodeId node = site.node().node();
         List<Replica> only = List.of(new Replica(node, site.id(), 1));
         return new ReplicaSet(
-                only, site.node(), 1, List.of(node), 1, size, 1, Long.MAX_VALUE, 0, null, null, false, List.of());
+                only, site.node(), epoch, List.of(node), 1, size, 1, Long.MAX_VALUE, 0, null, null, false, List.of());
     }
 
     /** The replica on a node, or null. */

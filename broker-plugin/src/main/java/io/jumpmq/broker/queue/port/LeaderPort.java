@@ -24,10 +24,9 @@ public interface LeaderPort extends QueuePort {
      * the replica set's restart epoch; or if the replica set names another incarnation as leader. A granted claim makes the message an
      * unsettled delivery, and does not raise its delivery count.
      *
-     * <p>Every loop of every node resumes, if only with nothing, when a queue's leader changes and when a classic queue gets its first
-     * replica set; not when a queue is declared. A leader that follows another one delivers nothing, and answers no get or drain, until
-     * the loops of all connected nodes have resumed, or for 1 s. The first hand-over of a classic queue waits in the same way, because
-     * publishes sent before the resumption are not numbered and would not be resent.
+     * <p>Every loop of every node resumes, if only with nothing, when a new epoch begins; not when a queue is declared.
+     * A leader that follows another one delivers nothing, and answers no get or drain, until the loops of all live
+     * nodes have resumed.
      */
     void resume(Loop from, Resumption resumption, Receiver<QueueReply<Resumed>> answer);
 
@@ -51,6 +50,12 @@ public interface LeaderPort extends QueuePort {
 
     /** Stops deliveries to a consumer whose lane broke. It stays subscribed, and active if it is, until it is replaced or closed. */
     void suspend(Loop from, long consumer);
+
+    /** The origin has resumed. Until it detaches, a remote leader may answer to its ledger, not to each publication. */
+    default void attach(Loop from, PublishLedger ledger) {}
+
+    /** The origin has dropped a message because this leader was unreachable. For the statistics of the link. */
+    default void countDrop() {}
 
     /** The origin sends nothing more before it resumes: frees what connects it to this leader. */
     default void detach(Loop from) {}

@@ -8,13 +8,19 @@ import io.jumpmq.broker.loop.Sized;
  * @param origin the {@link Origin#id}
  * @param number from 1, rising for each origin and queue; gaps are allowed
  * @param resent whether an earlier attempt may have reached a leader
+ * @param awaitsSafety whether the answer waits until the message is safe, and not just enqueued
  * @param isStale whether a router has sent it by an outdated route
  */
-public record NumberedPublish(long origin, long number, boolean resent, boolean isStale, Publication publication)
+public record NumberedPublish(
+        long origin, long number, boolean resent, boolean awaitsSafety, boolean isStale, Publication publication)
         implements Sized {
-    /** One whose route holds, as far as its origin knows. */
+    /** A publish that awaits safety and is not stale. */
     public NumberedPublish(long origin, long number, boolean resent, Publication publication) {
-        this(origin, number, resent, false, publication);
+        this(origin, number, resent, true, false, publication);
+    }
+
+    public NumberedPublish asStale() {
+        return new NumberedPublish(origin, number, resent, awaitsSafety, true, publication);
     }
 
     @Override

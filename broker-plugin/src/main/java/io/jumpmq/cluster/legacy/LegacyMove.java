@@ -1,4 +1,4 @@
-package io.jumpmq.cluster.failover;
+package io.jumpmq.cluster.legacy;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.QueueMove;
@@ -15,6 +15,9 @@ import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.cluster.failover.Detour;
+import io.jumpmq.cluster.failover.FailoverQueue;
+import io.jumpmq.cluster.failover.Route;
 import io.jumpmq.metrics.DropReason;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -27,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * target. Publishes go to the source, so that they stay behind its backlog; in the last step they wait here until the source is empty.
  * If the source is this node, a {@link LegacySource} empties it.
  */
-public final class LegacyMove {
+public final class LegacyMove implements Detour {
     private static final long TICK_MILLIS = 100;
 
     /** The last step has no end while the source is down. After this long, publishes are refused. */
@@ -39,12 +42,10 @@ public final class LegacyMove {
     private final Loop loop;
 
     /** By loop. */
-    private final List<ArrayDeque<Held>> held;
+    private final List<ArrayDeque<Publication>> held;
 
     /** Null between moves. */
     private volatile @Nullable Phase phase;
-
-    private record Held(Message message, @Nullable Publication publication) {}
 
     /** The time between two steps that change where publishes go. */
     private static final class Phase {
@@ -72,7 +73,8 @@ public final class LegacyMove {
         this.queue = queue;
         this.record = queue.record();
         this.loop = node.queues().loopOf(record);
-        this.held = node.loops().stream().map(each -> new ArrayDeque<Held>()).toList();
+        this.held =
+                node.loops().stream().map(each -> new ArrayDeque<Publication>()).toList();
     }
 
     /**
@@ -83,11 +85,11 @@ public final class LegacyMove {
      */
     public static void update(QueueContext node, FailoverQueue queue, Route next, Function<QueueSite, QueuePort> open) {
         QueueMove move = queue.record().isDeleted() ? null : queue.record().move();
-        LegacyMove known = queue.legacyMove;
+        LegacyMove known = (LegacyMove) queue.detour();
         if (move != null) {
             known = known == null ? new LegacyMove(node, queue) : known;
             known.follow(move, next, open);
-            queue.legacyMove = known;
+            queue.setDetour(known);
         } else if (known != null) {
             Phase last = known.phase;
             if (last != null) {
@@ -173,13 +175,13 @@ public final class LegacyMove {
 
     // The queue's port, on the caller's loop.
 
-    /** Takes a publish; false if no move is running, and none of this loop's publishes waits. */
-    boolean publish(Loop from, Message message, @Nullable Publication publication) {
-        ArrayDeque<Held> waiting = held.get(from.index());
+    @Override
+    public boolean publish(Loop from, Message message, @Nullable Publication publication) {
+        ArrayDeque<Publication> waiting = held.get(from.index());
         if (phase == null && waiting.isEmpty()) {
             return false;
         }
-        waiting.add(new Held(message, publication));
+        waiting.add(publication != null ? publication : new Publication(message, 0, 1, from, this::countDrop));
         release(from);
         return true;
     }
@@ -193,31 +195,27 @@ public final class LegacyMove {
         if (now != null && now.holds && !now.isOverdue) {
             return;
         }
-        ArrayDeque<Held> waiting = held.get(from.index());
-        for (Held next = waiting.poll(); next != null; next = waiting.poll()) {
-            Publication publication = next.publication;
+        ArrayDeque<Publication> waiting = held.get(from.index());
+        for (Publication next = waiting.poll(); next != null; next = waiting.poll()) {
             if (now == null) {
-                queue.publishToLeader(from, next.message, publication);
+                queue.route().port().publish(from, next);
             } else if (now.holds) {
-                refuse(from, publication);
-            } else if (publication == null) {
-                now.source.publish(from, next.message);
+                next.answer(from, PublishOutcome.UNREACHABLE);
             } else {
-                now.source.publish(from, publication);
+                now.source.publish(from, next);
             }
         }
     }
 
-    private void refuse(Loop from, @Nullable Publication publication) {
-        if (publication == null) {
-            node.counters().drops().count(DropReason.UNREACHABLE, record, 1);
-        } else {
-            publication.answer(from, PublishOutcome.UNREACHABLE);
+    private void countDrop(Publication unconfirmed, PublishOutcome outcome) {
+        DropReason reason = outcome.dropReason();
+        if (reason != null) {
+            node.counters().drops().count(reason, record, 1);
         }
     }
 
-    /** Any thread. */
-    @Nullable HomeCongestion congestion(QueuePort leader) {
+    @Override
+    public @Nullable HomeCongestion congestion(QueuePort leader) {
         Phase now = phase;
         if (now == null) {
             return leader.congestion();
@@ -227,16 +225,16 @@ public final class LegacyMove {
         return now.holds ? HomeCongestion.BUSY : now.source.congestion();
     }
 
-    /** Purges the source, then the target. */
-    void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
+    @Override
+    public void purge(Loop from, QueuePort leader, Receiver<QueueReply<Integer>> answer) {
         Phase now = phase;
         if (now == null) {
-            queue.purgeLeader(from, answer);
+            leader.purge(from, answer);
             return;
         }
         now.source.purge(from, first -> {
             if (first instanceof QueueReply.Answered<Integer> atSource) {
-                queue.purgeLeader(
+                leader.purge(
                         from,
                         second -> answer.receive(
                                 second instanceof QueueReply.Answered<Integer> atTarget

@@ -1,4 +1,4 @@
-package io.jumpmq.cluster.failover;
+package io.jumpmq.cluster.legacy;
 
 import io.jumpmq.broker.catalog.replica.QueueMove.Step;
 import io.jumpmq.broker.loop.Loop;

@@ -1,0 +1,47 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.loop.Loop;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Times out the queues of one loop that wait for a leader. They share one timer: each first use of a queue waits
+ * briefly, and a timer of its own would keep a short-lived queue in memory for the whole timeout.
+ */
+final class Pauses {
+    private final Loop loop;
+
+    /** The earliest first. */
+    private final Map<OriginQueue, Long> deadlines = new LinkedHashMap<>();
+
+    private boolean isScheduled;
+
+    Pauses(Loop loop) {
+        this.loop = loop;
+    }
+
+    void begin(OriginQueue queue) {
+        deadlines.put(queue, loop.nowMillis() + FailoverQueue.TIMEOUT_MILLIS);
+        if (!isScheduled) {
+            isScheduled = true;
+            loop.schedule(this::expire, FailoverQueue.TIMEOUT_MILLIS);
+        }
+    }
+
+    void end(OriginQueue queue) {
+        deadlines.remove(queue);
+    }
+
+    private void expire() {
+        while (!deadlines.isEmpty()) {
+            Map.Entry<OriginQueue, Long> first = deadlines.entrySet().iterator().next();
+            long leftMillis = first.getValue() - loop.nowMillis();
+            if (leftMillis > 0) {
+                loop.schedule(this::expire, leftMillis);
+                return;
+            }
+            first.getKey().giveUp();
+        }
+        isScheduled = false;
+    }
+}

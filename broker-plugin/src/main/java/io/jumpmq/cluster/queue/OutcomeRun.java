@@ -1,0 +1,67 @@
+package io.jumpmq.cluster.queue;
+
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishLedger;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Answers the publishes of one attachment, with one {@link Report#OUTCOMES} for consecutive equal outcomes. */
+final class OutcomeRun implements Publication.Settlement {
+    private final long queue;
+    private final Outbox outbox;
+    private final List<OutcomeRun> unflushed;
+    private PublishOutcome outcome = PublishOutcome.ACCEPTED;
+    private long first;
+    private int count;
+    private boolean isClosed;
+
+    /** @param unflushed the runs that the lane flushes at the end of the turn */
+    OutcomeRun(long queue, Outbox outbox, List<OutcomeRun> unflushed) {
+        this.queue = queue;
+        this.outbox = outbox;
+        this.unflushed = unflushed;
+    }
+
+    @Override
+    public void settled(Publication publication, PublishOutcome next) {
+        if (next != outcome || publication.sequenceNumber() != first + count) {
+            flush();
+        }
+        if (count++ == 0) {
+            first = publication.sequenceNumber();
+            outcome = next;
+            unflushed.add(this);
+            outbox.wake();
+        }
+    }
+
+    void flush() {
+        if (count > 0 && !isClosed) {
+            write(outbox.begin(Report.OUTCOMES, queue).writeLong(first).writeInt(count), outcome);
+            outbox.end();
+        }
+        count = 0;
+    }
+
+    /** Sends no more answers: the origin would take them for those of its next attachment. */
+    void close() {
+        isClosed = true;
+    }
+
+    /** The origin learns of a deletion from its own catalog. */
+    static void write(ByteBuf out, PublishOutcome outcome) {
+        Numbers.PUBLISH_OUTCOMES.write(out, outcome == PublishOutcome.DELETED ? PublishOutcome.UNREACHABLE : outcome);
+    }
+
+    /** @param ledger null if the origin has detached */
+    static void read(ByteBuf in, @Nullable PublishLedger ledger) {
+        long first = in.readLong();
+        int count = in.readInt();
+        PublishOutcome outcome = Numbers.PUBLISH_OUTCOMES.read(in);
+        for (int i = 0; ledger != null && i < count; i++) {
+            ledger.answered(first + i, outcome);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package io.jumpmq.cluster.queue;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.NumberedPublish;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.cluster.link.MessageReader;
+import io.jumpmq.cluster.link.MessageWriter;
+import io.netty.buffer.ByteBuf;
+
+/** The wire format of a {@link NumberedPublish}. The origin is known from its resumption. */
+final class PublishCodec {
+    private static final int RESENT = 1;
+
+    /** A {@link RouteStamp} follows. Publishes have one only when all nodes can read it. */
+    private static final int ROUTED = 2;
+
+    private PublishCodec() {}
+
+    static void write(ByteBuf out, NumberedPublish publish, MessageWriter messages) {
+        Publication publication = publish.publication();
+        RouteStamp route = publication.route();
+        boolean isRouted = !route.equals(RouteStamp.NONE);
+        out.writeLong(publish.number()).writeByte((publish.resent() ? RESENT : 0) | (isRouted ? ROUTED : 0));
+        if (isRouted) {
+            out.writeLong(route.epoch()).writeLong(route.routedAt()).writeLong(route.round());
+        }
+        out.writeByte(publish.awaitsSafety() ? Awaited.of(publication) : Awaited.NOT);
+        messages.write(out, publication.message());
+    }
+
+    /** @param answers receives the outcome, with the origin's number as the sequence number */
+    static NumberedPublish read(
+            ByteBuf in, long origin, MessageReader messages, Loop loop, Publication.Settlement answers) {
+        long number = in.readLong();
+        int flags = in.readByte();
+        RouteStamp route =
+                (flags & ROUTED) == 0 ? RouteStamp.NONE : new RouteStamp(in.readLong(), in.readLong(), in.readLong());
+        int awaited = in.readUnsignedByte();
+        Publication publication = Awaited.publication(awaited, messages.read(in), number, loop, answers);
+        return new NumberedPublish(
+                origin, number, (flags & RESENT) != 0, awaited != Awaited.NOT, false, publication.routedBy(route));
+    }
+}
