@@ -15,6 +15,30 @@ public sealed interface QueueEvent {
      */
     record Crowded(int bucket, String source, boolean lacksKeys) implements QueueEvent {}
 
+    /** The consumers of a member limit an elastic queue's throughput. Each kind is reported at most once an hour. */
+    record ConsumerWarning(Kind kind, String member) implements QueueEvent {
+        /** What they do. */
+        public enum Kind {
+            BATCH_ACKNOWLEDGEMENT,
+            SHARED_MEMBER_ID
+        }
+
+        /** The problem and its remedy. */
+        public String text() {
+            String problem = switch (kind) {
+                case BATCH_ACKNOWLEDGEMENT ->
+                    "has unused prefetch, but its keys wait for its acknowledgements."
+                            + " If it acknowledges in batches, it has too few keys to fill one:"
+                            + " acknowledge each message, or set x-bucket-prefetch to 0.";
+                case SHARED_MEMBER_ID ->
+                    "has several consumers, and only one of them receives messages."
+                            + " Give each thread its own x-member-id, or none."
+                            + " Give an intended standby a lower x-priority.";
+            };
+            return "Member '" + member + "' " + problem;
+        }
+    }
+
     /**
      * A delayed exchange's due messages wait for a destination. Reported at most once a minute.
      *

@@ -115,6 +115,13 @@ public final class QueueStatistics {
         return ready instanceof BucketBacklog buckets ? ElasticStatistics.snapshot(buckets, nowMillis) : null;
     }
 
+    /** Updates an elastic queue's warnings about its consumers. On the queue's loop. */
+    public void reviewConsumers(long nowMillis) {
+        if (ready instanceof BucketBacklog buckets) {
+            buckets.review.sample(nowMillis);
+        }
+    }
+
     /** All memory that the queue's messages take, with their places in the log's index and reservations for loads. */
     public long footprint() {
         return heldFootprint()

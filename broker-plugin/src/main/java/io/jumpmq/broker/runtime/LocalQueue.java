@@ -497,6 +497,13 @@ final class LocalQueue implements QueueLeader {
         mailbox.submit(() -> core.touch(loop.nowMillis()));
     }
 
+    /** See {@link QueueRegistry#reviewConsumers}. */
+    void reviewConsumers() {
+        if (queue.isElastic()) {
+            loop.submit(statistics -> statistics.reviewConsumers(loop.nowMillis()), core.statistics());
+        }
+    }
+
     /** Memory is short. Any thread. */
     void pageOut() {
         mailbox.submit(() -> core.pageOut(0));

@@ -157,6 +157,11 @@ public final class QueueRegistry {
 
     // All local queues at once.
 
+    /** Has the elastic queues look for consumers that limit their throughput. Any thread; every few seconds. */
+    public void reviewConsumers() {
+        local.values().forEach(LocalQueue::reviewConsumers);
+    }
+
     /** Pages out what the queues can, under memory pressure. */
     public void pageOut() {
         local.values().forEach(LocalQueue::pageOut);

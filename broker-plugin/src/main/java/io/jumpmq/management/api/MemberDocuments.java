@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,6 +60,11 @@ final class MemberDocuments {
                         .map(hot -> hotKey(hot, now, targets))
                         .toList());
         map.put("messages_without_key", figures.withoutKey());
+        map.put(
+                "warnings",
+                figures.warnings().stream()
+                        .map(QueueEvent.ConsumerWarning::text)
+                        .toList());
         map.put("skewed", figures.crowdedBucket() >= 0);
         return map;
     }

@@ -30,6 +30,8 @@ public final class QueueEventLog {
                     crowded.bucket(),
                     crowded.lacksKeys() ? "no" : "the same",
                     crowded.source());
+        } else if (event instanceof QueueEvent.ConsumerWarning warning) {
+            ELASTIC.warn("{}: {}", queue, warning.text());
         } else if (event instanceof QueueEvent.Retrying retrying) {
             SERVER.warn(
                     "{}: queue '{}' is full or down, so its due messages wait and are retried every second",

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs what the cores only count: the start and end of memory and disk alarms, and dropped messages. */
+/** Logs what the cores only count: memory and disk alarms, dropped messages, and queues that make no progress. */
 public final class AlarmLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.alarm");
 
@@ -21,6 +21,7 @@ public final class AlarmLog implements AutoCloseable {
     /** Alarms may come and go within milliseconds: the log has better things to tell than each of these. */
     private static final long LOOK_MILLIS = 500;
 
+    private static final long REVIEW_SECONDS = 2;
     private static final double MEGABYTE = 1 << 20;
 
     private final Node node;
@@ -42,6 +43,8 @@ public final class AlarmLog implements AutoCloseable {
                 node.broker().counters().drops(),
                 (level, line) -> DROPS.atLevel(level).log(line));
         timer.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        timer.scheduleWithFixedDelay(
+                node.broker().queues()::reviewConsumers, REVIEW_SECONDS, REVIEW_SECONDS, TimeUnit.SECONDS);
     }
 
     private synchronized void look() {

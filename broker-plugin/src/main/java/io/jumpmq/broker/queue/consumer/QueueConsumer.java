@@ -30,6 +30,9 @@ public final class QueueConsumer {
     public int prefetch;
     public boolean needsCredit;
 
+    /** Counts all its deliveries, and may overflow. */
+    public int delivered;
+
     /** Delivered and not yet acknowledged or returned. */
     public int unacknowledged;
 

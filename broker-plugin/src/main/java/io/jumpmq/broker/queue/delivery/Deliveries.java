@@ -56,6 +56,7 @@ public final class Deliveries implements Claimable {
 
     /** Delivers a message that is not in the backlog. */
     public void deliver(QueueConsumer consumer, QueueEntry entry) {
+        consumer.delivered++;
         consumer.windowBytes -= entry.message().footprint();
         if (consumer.needsCredit) {
             consumer.credit--;

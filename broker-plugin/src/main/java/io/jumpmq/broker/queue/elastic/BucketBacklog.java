@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class BucketBacklog implements Backlog {
     final Buckets buckets;
     public final ElasticMembers members;
+    public final ConsumerReview review;
     final Pager pager;
     final BucketPaging paging;
     final BucketLoads loads;
@@ -34,6 +35,7 @@ public final class BucketBacklog implements Backlog {
         this.messageKeys = new MessageKeys(settings);
         this.buckets = new Buckets(settings, new ParkedKeys(messageKeys, this::move));
         this.members = new ElasticMembers(settings, buckets, storage.log(), output);
+        this.review = new ConsumerReview(buckets, members, output::report);
         this.pager = new Pager(0, storage, total);
         this.paging = new BucketPaging(buckets, pager, storage.log().loads());
         this.loads = new BucketLoads(buckets, paging, pager, output);

@@ -40,7 +40,8 @@ public final class ElasticStatistics {
                 waiting.getMin(),
                 present.stream().mapToInt(member -> member.ready).max().orElse(0),
                 ready.keys.withoutKey(),
-                ready.keys.crowdedBucket());
+                ready.keys.crowdedBucket(),
+                ready.review.warnings());
     }
 
     public static ElasticSnapshot snapshot(BucketBacklog ready, long nowMillis) {

@@ -1,5 +1,8 @@
 package io.jumpmq.broker.queue.stats;
 
+import io.jumpmq.metrics.QueueEvent;
+import java.util.List;
+
 /**
  * An elastic queue's statistics. The counters start when its leader does.
  *
@@ -18,7 +21,8 @@ public record ElasticFigures(
         long waitingSinceMillis,
         int largestBacklog,
         long withoutKey,
-        int crowdedBucket) {
+        int crowdedBucket,
+        List<QueueEvent.ConsumerWarning> warnings) {
 
     public long longestWaitMillis(long nowMillis) {
         return Math.max(0, nowMillis - waitingSinceMillis);

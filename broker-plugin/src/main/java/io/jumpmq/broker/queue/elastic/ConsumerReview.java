@@ -1,0 +1,100 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.metrics.QueueEvent;
+import io.jumpmq.metrics.QueueEvent.ConsumerWarning;
+import io.jumpmq.metrics.QueueEvent.ConsumerWarning.Kind;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Finds the members of an elastic queue whose consumers limit its throughput, by comparing periodic samples. */
+public final class ConsumerReview {
+    /** A condition must hold in so many samples in a row, which a rolling restart or a short pause does not. */
+    private static final int SAMPLES = 5;
+
+    /** A consumer that turns over all its deliveries more often between two samples is not waiting for a batch. */
+    private static final int MAX_ROUNDS = 4;
+
+    private static final long REPORT_INTERVAL_MILLIS = 3_600_000;
+
+    private final Buckets buckets;
+    private final ElasticMembers members;
+    private final Consumer<QueueEvent> events;
+    private final Map<Kind, Long> quietUntilMillis = new EnumMap<>(Kind.class);
+    private Map<QueueConsumer, Integer> deliveredBefore = Map.of();
+    private Map<ConsumerWarning, Integer> streaks = Map.of();
+    private volatile List<ConsumerWarning> warnings = List.of();
+
+    ConsumerReview(Buckets buckets, ElasticMembers members, Consumer<QueueEvent> events) {
+        this.buckets = buckets;
+        this.members = members;
+        this.events = events;
+    }
+
+    /** At most one of each kind. Any thread. */
+    List<ConsumerWarning> warnings() {
+        return warnings;
+    }
+
+    /** Takes a sample; to be called every few seconds. */
+    public void sample(long nowMillis) {
+        Map<ConsumerWarning, Integer> before = streaks;
+        Map<Kind, ConsumerWarning> lasting = new EnumMap<>(Kind.class);
+        streaks = new HashMap<>();
+        for (ConsumerWarning suspicion : suspicions()) {
+            int streak = before.getOrDefault(suspicion, 0) + 1;
+            streaks.put(suspicion, streak);
+            if (streak >= SAMPLES) {
+                lasting.putIfAbsent(suspicion.kind(), suspicion);
+            }
+        }
+        warnings = List.copyOf(lasting.values());
+        for (ConsumerWarning warning : warnings) {
+            if (nowMillis >= quietUntilMillis.getOrDefault(warning.kind(), Long.MIN_VALUE)) {
+                quietUntilMillis.put(warning.kind(), nowMillis + REPORT_INTERVAL_MILLIS);
+                events.accept(warning);
+            }
+        }
+    }
+
+    private List<ConsumerWarning> suspicions() {
+        List<ConsumerWarning> found = new ArrayList<>();
+        Map<QueueConsumer, Integer> delivered = new HashMap<>();
+        Map<QueueConsumer, String> batching = new HashMap<>();
+        for (ElasticMember member : members.present()) {
+            QueueConsumer active = member.active;
+            if (active == null) {
+                continue;
+            }
+            delivered.put(active, active.delivered);
+            if (member.consumers.size() > 1 && member.consumers.get(1).priority() == active.priority()) {
+                found.add(new ConsumerWarning(Kind.SHARED_MEMBER_ID, member.id));
+            }
+            if (mayAwaitBatch(active)) {
+                batching.put(active, member.id);
+            }
+        }
+        deliveredBefore = delivered;
+        if (!batching.isEmpty()) {
+            buckets.forEach(line -> {
+                String member = line.count() > 0 ? batching.remove(line.holder()) : null;
+                if (member != null) {
+                    found.add(new ConsumerWarning(Kind.BATCH_ACKNOWLEDGEMENT, member));
+                }
+            });
+        }
+        return found;
+    }
+
+    /** Whether it could take more, and has settled nothing, or all its deliveries a few times, as after a timeout. */
+    private boolean mayAwaitBatch(QueueConsumer consumer) {
+        int held = consumer.unacknowledged();
+        int delivered = consumer.delivered - deliveredBefore.getOrDefault(consumer, 0);
+        boolean hasCapacity = consumer.hasRoom() && (!consumer.needsCredit || consumer.credit > 0);
+        return hasCapacity && held > 0 && delivered % held == 0 && delivered / held <= MAX_ROUNDS;
+    }
+}
