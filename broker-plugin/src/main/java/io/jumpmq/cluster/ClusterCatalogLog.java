@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.decision.ElasticUpgrade;
 import io.jumpmq.broker.catalog.decision.OptionUpgrade;
+import io.jumpmq.broker.catalog.decision.OrderingRules;
 import io.jumpmq.broker.catalog.decision.UnlimitedDeliveries;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.CatalogRecorder;
@@ -248,6 +249,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
             try { // An older node that cannot read an entry stops following the log.
                 catalog().cluster().requireProposable(batch.commands().get(i));
                 ElasticUpgrade.requireProposable(batch.commands().get(i), catalog());
+                OrderingRules.requireProposable(batch.commands().get(i), catalog());
                 OptionUpgrade.requireProposable(
                         batch.commands().get(i), catalog().cluster());
                 UnlimitedDeliveries.requireKnown(

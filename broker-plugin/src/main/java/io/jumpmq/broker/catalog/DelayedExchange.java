@@ -10,9 +10,9 @@ import java.util.function.Function;
  * The type {@code x-delayed-message}. Such an exchange has the router of the type that {@code x-delayed-type} names, and a
  * {@linkplain HoldingQueues holding queue} for the messages that are not due yet.
  */
-final class DelayedExchange implements ExchangeType {
+public final class DelayedExchange implements ExchangeType {
     static final String NAME = "x-delayed-message";
-    static final String ROUTING_TYPE = "x-delayed-type";
+    public static final String ROUTING_TYPE = "x-delayed-type";
 
     private final Function<String, ExchangeType> types;
 

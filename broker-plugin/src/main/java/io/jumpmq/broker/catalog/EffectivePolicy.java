@@ -69,9 +69,9 @@ public record EffectivePolicy(
         return users instanceof Long a && operators instanceof Long b ? tighter(key, a, b) : operators;
     }
 
-    /** A negative bound is none, as is a bucket prefetch of 0, and a number of replicas is a lower bound. */
+    /** A negative bound is none, as is a bucket prefetch or timeout of 0. A number of replicas is a lower bound. */
     static long tighter(String key, long a, long b) {
-        long lowest = key.equals(ElasticArguments.BUCKET_PREFETCH) ? 1 : 0;
+        long lowest = key.equals(ElasticArguments.BUCKET_PREFETCH) || key.equals(RingOrdering.TIMEOUT) ? 1 : 0;
         return a < lowest || b < lowest || key.equals(GroupSize.POLICY_KEY) ? Math.max(a, b) : Math.min(a, b);
     }
 

@@ -74,11 +74,19 @@ public final class IgnoredSettings {
     /** A policy for all objects is expected to have keys for queues, so these are not reported for each exchange. */
     public static List<IgnoredSetting> of(ExchangeRecord exchange) {
         List<IgnoredSetting> ignored = ofExchange(exchange.type(), exchange.routingType(), exchange.arguments());
+        ignored.addAll(ofArguments(
+                exchange.arguments(),
+                name -> exchange.hasRing() && RingOrdering.ARGUMENTS.contains(name)
+                        ? RingOrdering.whyIgnored(
+                                withoutPrefix(name), exchange.arguments().get(name), exchange)
+                        : null));
         EffectivePolicy effective = exchange.policy();
         effective.definition().forEach((key, value) -> {
             Policy policy = source(key, effective);
             if (key.equals(ALTERNATE)) {
                 add(ignored, key, policy, overridden(value, exchange.arguments(), key));
+            } else if (RingOrdering.KEYS.contains(key)) {
+                add(ignored, key, policy, RingOrdering.whyIgnored(key, value, exchange));
             } else if (policy.target() == Policy.Target.EXCHANGES || key.startsWith("federation-")) {
                 add(ignored, key, policy, inPolicy(key, Policy.Target.EXCHANGES));
             }
@@ -106,6 +114,7 @@ public final class IgnoredSettings {
         }
         if (routingType.equals(ConsistentHashExchange.NAME)) {
             known.addAll(ConsistentHashExchange.ARGUMENTS);
+            known.addAll(RingOrdering.ARGUMENTS);
         }
         return ofArguments(arguments, name -> BUILT_IN_TYPES.contains(routingType) ? unsupported(name, known) : null);
     }
@@ -154,12 +163,13 @@ public final class IgnoredSettings {
         if (Policy.keysWithoutEffect().contains(key)) {
             return unsupported(key, Set.of());
         }
+        boolean isForExchanges = key.equals(ALTERNATE) || RingOrdering.KEYS.contains(key);
         return switch (target) {
             case ALL -> null;
             case STREAMS -> "streams are not supported";
-            case EXCHANGES -> key.equals(ALTERNATE) ? null : QUEUES_ONLY;
-            case QUEUES, QUORUM_QUEUES -> key.equals(ALTERNATE) ? EXCHANGES_ONLY : null;
-            case CLASSIC_QUEUES -> key.equals(ALTERNATE) ? EXCHANGES_ONLY : onClassicQueue(key);
+            case EXCHANGES -> isForExchanges ? null : QUEUES_ONLY;
+            case QUEUES, QUORUM_QUEUES -> isForExchanges ? EXCHANGES_ONLY : null;
+            case CLASSIC_QUEUES -> isForExchanges ? EXCHANGES_ONLY : onClassicQueue(key);
         };
     }
 

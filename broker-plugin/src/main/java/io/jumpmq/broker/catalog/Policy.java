@@ -4,6 +4,7 @@ import io.jumpmq.security.NamePattern;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -131,8 +132,12 @@ public record Policy(
             "queue master locator");
 
     private static final Set<String> KEYS = Stream.of(
-                    MIN_VALUES.keySet(), TEXTS.keySet(), QueueOption.KEYS, Set.of(GroupSize.POLICY_KEY))
-            .flatMap(Set::stream)
+                    MIN_VALUES.keySet(),
+                    TEXTS.keySet(),
+                    QueueOption.KEYS,
+                    RingOrdering.KEYS,
+                    Set.of(GroupSize.POLICY_KEY))
+            .flatMap(Collection::stream)
             .collect(Collectors.toUnmodifiableSet());
 
     /** Of the texts that are one of a few. */
@@ -184,6 +189,7 @@ public record Policy(
         unknown.removeIf(key -> MIN_VALUES.containsKey(key)
                 || IGNORED.contains(key)
                 || QueueOption.KEYS.contains(key)
+                || RingOrdering.KEYS.contains(key)
                 || key.equals("overflow")
                 || key.equals(GroupSize.POLICY_KEY)
                 || key.equals(PlacementTag.POLICY_KEY)
@@ -228,6 +234,12 @@ public record Policy(
             Object parsed = option.parse(value);
             if (parsed == null) {
                 throw invalid("invalid " + key + ": " + option.whyInvalid(value));
+            }
+            return parsed;
+        } else if (RingOrdering.KEYS.contains(key)) {
+            Object parsed = RingOrdering.parse(key, value);
+            if (parsed == null) {
+                throw invalid("invalid " + key + ": " + RingOrdering.expected(key) + ", got " + value);
             }
             return parsed;
         } else if (key.equals(DELIVERY_LIMIT) && value != null) {

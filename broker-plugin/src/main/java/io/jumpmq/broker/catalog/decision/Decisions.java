@@ -271,6 +271,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         ElasticUpgrade.requireAdmissible(command, catalog);
         OptionUpgrade.requireAdmissible(command, catalog);
         DeletionProtection.requireAdmissible(command, catalog);
+        OrderingRules.requireAdmissible(command, catalog);
         holding.requireAdmissible(command);
         PlacementTag.requireAdmissible(command, catalog);
         return lifecycle.admit(command);

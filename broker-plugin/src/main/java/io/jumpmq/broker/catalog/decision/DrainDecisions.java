@@ -129,6 +129,7 @@ final class DrainDecisions {
     }
 
     private void begin(String exchange, RingChange<RingMember> change, long epoch) {
+        OrderingRules.requireOnlyQueuesJoin(vhost.requireExchange(exchange), change);
         Map<Losing, Set<Long>> moves = new TreeMap<>(Comparator.comparingLong(Losing::id));
         for (Movement.Flow<RingMember> flow : change.movement().flows()) {
             QueueRecord to = queueOf(flow.to());

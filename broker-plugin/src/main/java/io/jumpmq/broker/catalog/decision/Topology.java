@@ -46,6 +46,7 @@ final class Topology {
     List<Change> declareExchange(VirtualHost vhost, Command.DeclareExchange declare, ClusterRecord cluster) {
         ExchangeType type = types.require(declare.type());
         ExchangeRecord existing = vhost.exchange(declare.name());
+        OrderingRules.requireDeclarable(declare, existing, cluster);
         if (existing != null) {
             Inequivalence.require(declare.type(), existing.type(), "type", existing);
             Inequivalence.require(declare.durable(), existing.durable(), "durable", existing);

@@ -28,7 +28,7 @@ public final class KeySpread {
     /** Enough to find a key with {@link #HOT_SHARE}; with more, a new hot key would show later. */
     private static final int HOT_KEY_SAMPLES = 4_096;
 
-    /** Each key follows its bucket's number, which a shortened key or the text of a number does not reveal. */
+    /** A key's bucket serves as its hash. */
     private final HotKeys sample = new HotKeys(HOT_KEY_SAMPLES);
 
     private final int buckets;

@@ -1,0 +1,103 @@
+package io.jumpmq.broker.catalog.decision;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DelayedExchange;
+import io.jumpmq.broker.catalog.EffectivePolicy;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.Inequivalence;
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.RingOrdering;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.ring.RingChange;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.ReplyCode;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The checks of {@linkplain RingOrdering ordered rings}. Each refuses with 406. */
+public final class OrderingRules {
+    private OrderingRules() {}
+
+    /** Before a command enters the cluster's log: an older member would ignore the argument, and not read the rest. */
+    public static void requireProposable(Command command, Catalog catalog) {
+        if (!catalog.cluster().allKnow(ClusterRecord.ORDERED_RINGS) && needsOrdering(command, catalog)) {
+            throw refused("ordered rings are not supported by all nodes of the cluster: finish the upgrade first");
+        }
+    }
+
+    private static boolean needsOrdering(Command command, Catalog catalog) {
+        if (command instanceof Command.DeclareExchange declare) {
+            VirtualHost vhost = catalog.vhost(declare.vhost());
+            return vhost != null
+                    && vhost.exchange(declare.name()) == null
+                    && RingOrdering.of(declare.arguments(), EffectivePolicy.NONE) != null;
+        }
+        return command instanceof Command.ReleaseRing
+                || (command instanceof Command.SetPolicy set && hasKeys(set.policy()));
+    }
+
+    /** A node that was alone so far may have ordered rings although its cluster's catalog version is still low. */
+    static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
+        if (command.catalogVersion() < ClusterRecord.ORDERED_RINGS
+                && catalog.vhosts().stream().anyMatch(OrderingRules::usesOrdering)) {
+            throw refused("node '" + command.member().name() + "' runs version "
+                    + command.member().version()
+                    + ", which does not support this cluster's ordered rings: upgrade the node");
+        }
+    }
+
+    private static boolean usesOrdering(VirtualHost vhost) {
+        return vhost.drains().lastEpoch() > 0
+                || vhost.exchanges().stream().anyMatch(exchange -> exchange.ordering() != null)
+                || vhost.policies().stream().anyMatch(OrderingRules::hasKeys);
+    }
+
+    private static boolean hasKeys(Policy policy) {
+        return !Collections.disjoint(policy.definition().keySet(), RingOrdering.KEYS);
+    }
+
+    /** A new ring needs valid arguments. A declaration of an existing one may omit them, but not change them. */
+    static void requireDeclarable(
+            Command.DeclareExchange declare, @Nullable ExchangeRecord existing, ClusterRecord cluster) {
+        FieldTable arguments = declare.arguments();
+        boolean isRing = ConsistentHashExchange.NAME.equals(declare.type())
+                || ConsistentHashExchange.NAME.equals(arguments.text(DelayedExchange.ROUTING_TYPE));
+        if (!isRing || !cluster.allKnow(ClusterRecord.ORDERED_RINGS)) {
+            return;
+        }
+        for (String key : RingOrdering.KEYS) {
+            String name = RingOrdering.argument(key);
+            if (!arguments.has(name)) {
+                continue;
+            }
+            Object value = RingOrdering.read(key, arguments);
+            if (existing == null && value == null) {
+                throw refused("invalid arg '" + name + "' for exchange '" + declare.name() + "' in vhost '"
+                        + declare.vhost() + "': " + RingOrdering.expected(key));
+            } else if (existing != null
+                    && (value == null || !value.equals(RingOrdering.read(key, existing.arguments())))) {
+                Inequivalence.require(arguments, existing.arguments(), List.of(name), existing);
+            }
+        }
+    }
+
+    /** Exchanges that were bound before a policy made the ring ordered may stay. */
+    static void requireOnlyQueuesJoin(ExchangeRecord ring, RingChange<RingMember> change) {
+        change.weights().forEach((member, weight) -> {
+            if (weight.before() == 0 && !member.destination().isQueue()) {
+                throw refused("cannot bind exchange '" + member.destination().name() + "' to ordered " + ring
+                        + ": only a queue can tell when its older messages are settled; bind queues instead");
+            }
+        });
+    }
+
+    private static AmqpException refused(String reason) {
+        return new AmqpException(ReplyCode.PRECONDITION_FAILED, reason);
+    }
+}
