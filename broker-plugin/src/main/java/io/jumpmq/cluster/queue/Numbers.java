@@ -87,8 +87,14 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Report.STANDBY,
             Report.OUTCOMES));
 
-    static final Numbers<Settlement> SETTLEMENTS = new Numbers<>(
-            List.of(Settlement.ACK, Settlement.REJECT, Settlement.REQUEUE, Settlement.RELEASE, Settlement.DEFER));
+    static final Numbers<Settlement> SETTLEMENTS = new Numbers<>(List.of(
+            Settlement.ACK,
+            Settlement.REJECT,
+            Settlement.REQUEUE,
+            Settlement.RELEASE,
+            Settlement.DEFER,
+            Settlement.NACK,
+            Settlement.RETURN));
 
     static final Numbers<PublishOutcome> PUBLISH_OUTCOMES = new Numbers<>(List.of(
             PublishOutcome.ACCEPTED,

@@ -326,7 +326,7 @@ final class OriginLane implements LaneHandler {
             return; // The final settlement frees the prefetch slot.
         }
         ByteBuf out = begin(Order.SETTLE, 0);
-        Numbers.SETTLEMENTS.write(out, how);
+        Numbers.SETTLEMENTS.write(out, peerVersion >= 4 ? how : how.withoutRetry());
         runsOf(settled).write(out);
         outbox.end();
     }

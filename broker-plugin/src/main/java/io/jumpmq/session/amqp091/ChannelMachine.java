@@ -140,9 +140,9 @@ final class ChannelMachine {
         if (method instanceof Method.BasicAck ack) {
             settling.settle(ack.deliveryTag(), ack.multiple(), Settlement.ACK);
         } else if (method instanceof Method.BasicNack nack) {
-            settling.settle(nack.deliveryTag(), nack.multiple(), returned(nack.requeue()));
+            settling.settle(nack.deliveryTag(), nack.multiple(), nack.requeue() ? Settlement.NACK : Settlement.REJECT);
         } else if (method instanceof Method.BasicReject reject) {
-            settling.settle(reject.deliveryTag(), false, returned(reject.requeue()));
+            settling.settle(reject.deliveryTag(), false, reject.requeue() ? Settlement.REQUEUE : Settlement.REJECT);
         } else if (method instanceof Method.BasicGet get) {
             settling.onGet(get);
         } else if (method instanceof Method.BasicConsume consume) {
@@ -183,10 +183,6 @@ final class ChannelMachine {
         } else {
             throw new AmqpException(ReplyCode.COMMAND_INVALID, "unimplemented method");
         }
-    }
-
-    private static Settlement returned(boolean requeue) {
-        return requeue ? Settlement.REQUEUE : Settlement.REJECT;
     }
 
     private void onFlow(Method.ChannelFlow flow) {

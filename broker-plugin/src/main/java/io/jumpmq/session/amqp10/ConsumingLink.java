@@ -244,9 +244,9 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         } else if (outcome instanceof Modified modified) {
             return Boolean.TRUE.equals(modified.getUndeliverableHere())
                     ? Settlement.REJECT
-                    : Boolean.TRUE.equals(modified.getDeliveryFailed()) ? Settlement.REQUEUE : Settlement.RELEASE;
+                    : Boolean.TRUE.equals(modified.getDeliveryFailed()) ? Settlement.REQUEUE : Settlement.RETURN;
         }
-        return Settlement.RELEASE;
+        return Settlement.RETURN;
     }
 
     // What the queue says.

@@ -69,6 +69,19 @@ class AckBarrierTest {
     }
 
     @Test
+    void aGetFromAnElasticQueueWaitsForTheAcknowledgementThatHoldsItsBucket() {
+        String get = "> 1 basic.get queue=in\n";
+        ScriptedClient client = new ScriptedClient(nodes.near)
+                .play("> 1 queue.declare queue=in durable=true arguments={x-elastic: true}\n< 1 queue.declare-ok\n"
+                        + publish("routing-key=in").repeat(2) + get + content("basic.get-ok"));
+        nodes.stall();
+        client.play(publish("routing-key=far") + "> 1 basic.ack delivery-tag=1\n" + get);
+
+        nodes.goOn();
+        client.play(content("basic.get-ok"));
+    }
+
+    @Test
     void theAcknowledgementOutlastsItsConnection() {
         relayWithStalledLink("basic.ack").play("> hang-up");
         nodes.goOn();

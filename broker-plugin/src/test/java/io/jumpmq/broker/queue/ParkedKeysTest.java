@@ -1,0 +1,180 @@
+package io.jumpmq.broker.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.broker.queue.stats.StuckKey;
+import io.jumpmq.ring.hash.ElasticHash;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What {@link ElasticStoryTest} does not judge of failing keys: fairness, limits, memory, and what operators see. */
+class ParkedKeysTest {
+    private static final RetrySettings RETRY =
+            new RetrySettings(RetrySettings.Type.ALL, 10, 10, RetrySettings.LINEAR, false);
+    private static final byte[] BAD = "bad".getBytes(UTF_8);
+
+    private final BucketLog log = new BucketLog();
+    private QueueUnderTest test;
+    private QueueConsumer consumer;
+
+    private void start(int buckets, Balance balance, RetrySettings retry) {
+        ElasticSettings elastic = new ElasticSettings(buckets, null, null, 1, 0, 0, Map.of(), balance);
+        test = new QueueUnderTest(Rules.plain().durable().elastic(elastic).retry(retry), log);
+        consumer = new QueueConsumer(
+                test.channel, new Subscription("c", false, false, 1, false, 0, new MemberOptions("m", 1, 0)));
+        test.queue.add(consumer, test.now);
+    }
+
+    private void publish(String key) {
+        test.publish(Letter.of(key).key(key).persistent());
+    }
+
+    private Delivery next() {
+        while (!log.answers.isEmpty()) {
+            test.queue.loaded(log.answers.remove(), test.now);
+        }
+        Delivery delivery = test.channel.taken().get(0);
+        test.queue.written(consumer, delivery.message().footprint(), test.now);
+        return delivery;
+    }
+
+    /** Requeues the bad ones among the next deliveries, acknowledges the others, and returns the keys of all. */
+    private List<String> work(int deliveries, int millisEach) {
+        List<String> keys = new ArrayList<>();
+        for (int i = 0; i < deliveries; i++) {
+            Delivery delivery = next();
+            keys.add(RecordingChannel.body(delivery));
+            test.queue.settle(
+                    keys.get(i).startsWith("bad") ? Settlement.NACK : Settlement.ACK, List.of(delivery), test.now);
+            test.pass(millisEach);
+        }
+        return keys;
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void withoutRetriesFailingBucketsTakeTurnsWithAllOthers(Balance balance) {
+        start(4096, balance, RetrySettings.NONE);
+        List.of("bad1", "bad2", "a", "b").forEach(this::publish);
+        assertThat(work(8, 0)).containsExactly("bad1", "bad2", "a", "b", "bad1", "bad2", "bad1", "bad2");
+
+        work(1_000, 0);
+        IntStream.range(0, 100).forEach(i -> publish("a"));
+        assertThat(work(9, 0)).contains("a", "bad1", "bad2");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void moreRetriesThanTheConsumerCanTakeLeaveOtherKeysAShare(Balance balance) {
+        start(4096, balance, RETRY);
+        IntStream.range(0, 100).forEach(i -> publish("bad" + i));
+        IntStream.range(0, 2_000).forEach(i -> publish("good" + i % 500));
+        work(200, 1);
+        assertThat(work(1_000, 1)).filteredOn(key -> key.startsWith("good")).hasSizeBetween(400, 600);
+    }
+
+    @Test
+    void aSingleRetryPassesTheBacklog() {
+        start(4096, Balance.KEYS, RETRY);
+        publish("bad");
+        IntStream.range(0, 500).forEach(i -> publish("good" + i));
+        assertThat(work(100, 1)).filteredOn("bad"::equals).hasSize(10);
+    }
+
+    @Test
+    void parkedMessagesLeaveMemoryAndAreReadOnceHoweverOftenTheKeyFails() {
+        start(16, Balance.KEYS, RETRY);
+        publish("bad");
+        work(1, 0);
+        IntStream.range(0, 1_000).forEach(i -> publish("bad"));
+        assertThat(test.queue.statistics().heldMessages()).isOne();
+        assertThat(test.queue.statistics().lagBytes()).isZero();
+        test.pass(4);
+        assertThat(test.queue.keys().stuck(0, 9, test.now).oldestFirst())
+                .usingRecursiveFieldByFieldElementComparator()
+                .containsExactly(new StuckKey(BAD, StuckKey.State.RETRYING, 0, 4, 1, 6, null, 1_000));
+
+        for (int i = 0; i < 1_000; i++) {
+            test.pass(10);
+            test.acknowledge(next());
+            work(1, 0);
+        }
+        assertThat(log.messagesRead).isEqualTo(1_000);
+    }
+
+    @Test
+    void beyondTheLimitAFailingKeyHoldsItsBucketUntilAnotherResumes() {
+        start(16, Balance.KEYS, RETRY);
+        for (int i = 0; i < KeyOperations.MAX_PARKED_KEYS; i++) {
+            publish("bad" + i);
+            work(1, 0);
+        }
+        publish("bad");
+        work(1, 0);
+        String neighbour = IntStream.range(0, 999)
+                .mapToObj(i -> "good" + i)
+                .filter(key -> ElasticHash.bucket(key.getBytes(UTF_8), 16) == ElasticHash.bucket(BAD, 16))
+                .findFirst()
+                .orElseThrow();
+        publish(neighbour);
+        KeyControl keys = test.queue.keys();
+        assertThat(test.channel.deliveries).isEmpty();
+        assertThat(test.queue.get(false, test.now)).isNull();
+        assertThat(keys.figures()).isEqualTo(new StuckFigures(10_001, 10_000, 0, 10_000, 1, test.now));
+        assertThat(keys.pause("other".getBytes(UTF_8), test.now)).isEqualTo(Outcome.TOO_MANY_KEYS);
+
+        keys.find("bad7".getBytes(UTF_8), KeyOperations.ANY_POSITION, found -> keys.skip(found, test.now));
+        assertThat(work(1, 0)).containsExactly(neighbour);
+        assertThat(keys.figures()).isEqualTo(new StuckFigures(10_000, 10_000, 0, 10_000, 0, test.now));
+    }
+
+    @Test
+    void aKeyWhoseConsumerHangsIsListedAndCanBeSkipped() {
+        start(16, Balance.KEYS, RetrySettings.NONE);
+        List.of("bad", "bad", "bad").forEach(this::publish);
+        Delivery hung = next();
+        test.pass(500);
+        KeyControl keys = test.queue.keys();
+        assertThat(keys.stuck(501, 9, test.now).total()).isZero();
+        assertThat(keys.stuck(500, 9, test.now).oldestFirst())
+                .usingRecursiveFieldByFieldElementComparator()
+                .containsExactly(new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 500, 0, -1, "m", 2));
+
+        List<Outcome> outcomes = new ArrayList<>();
+        keys.find(BAD, hung.position(), found -> outcomes.add(keys.skip(found, test.now)));
+        keys.find(BAD, hung.position(), found -> outcomes.add(keys.skip(found, test.now)));
+        test.requeue(hung);
+        assertThat(outcomes).containsExactly(Outcome.DONE, Outcome.OTHER_POSITION);
+        assertThat(next().position()).isOne();
+        assertThat(test.queue.ready()).isOne();
+    }
+
+    @Test
+    void aKeyContinuesIfItsFailingMessageIsLostToDamage() {
+        start(16, Balance.KEYS, RETRY);
+        List.of("bad", "bad").forEach(this::publish);
+        work(1, 0);
+        test.queue.pageOut(0);
+        log.damaged.add(0L);
+        test.pass(10);
+        assertThat(next().position()).isOne();
+        assertThat(test.queue.keys().figures().stuckKeys()).isZero();
+    }
+}
