@@ -2,19 +2,19 @@
 # An elastic queue beside a plain queue and beside a ring of 48 queues, on one node with a heap of 512 MB. For Linux.
 #
 #   [ROUNDS=5] [DURATION=5] [KEYS=100000] [BACKLOG=10000000] [BACKLOG_BYTES=100] [MEMBERS=1000] \
-#       elastic.sh [rate] [movement] [stall] [reassign]
+#       elastic.sh [rate] [movement] [stall] [reassign] [parked]
 #
-# Without arguments it runs all four parts.
+# Without arguments it runs all parts.
 # shellcheck disable=SC2154 # brokers.sh sets the variables.
 rounds=${ROUNDS:-5}
 seconds=${DURATION:-5}
 keys=${KEYS:-100000}
 backlog=("${BACKLOG:-10000000}" "${BACKLOG_BYTES:-100}")
-[ $# -gt 0 ] || set -- rate movement stall reassign
+[ $# -gt 0 ] || set -- rate movement stall reassign parked
 for part; do
     case $part in
-        rate | movement | stall | reassign) ;;
-        *) echo "usage: $0 [rate] [movement] [stall] [reassign]" >&2 && exit 2 ;;
+        rate | movement | stall | reassign | parked) ;;
+        *) echo "usage: $0 [rate] [movement] [stall] [reassign] [parked]" >&2 && exit 2 ;;
     esac
 done
 # shellcheck source=/dev/null
@@ -65,6 +65,8 @@ load() {
         elastic) measure "$alone" "$2" -t fanout -e "$name" -u "$name" -y 12 --queue-args x-elastic=true ;;
         ring) measure "$alone" "$2" -t x-consistent-hash -e "$name" --queue-pattern "$name-%d" --queue-pattern-to 48 -y 48 ;;
         stalled) measure "$second" "$2" -p -e stall -u stall -y 11 ;;
+        parked-few) measure "$second" "$2" -p -e parked -u parked -y 12 ;;
+        parked-many) measure "$third" "$2" -p -e parked -u parked -y 12 ;;
     esac
 }
 
@@ -105,6 +107,29 @@ stall() {
 
 reassign() {
     "${members[@]}" reassign "$(uri "$alone")" "$keys" "${backlog[@]}" "${MEMBERS:-1000}"
+}
+
+third=6
+
+# park NODE KEYS: starts a node on which so many keys are parked, with a million messages behind them.
+park() {
+    rm -rf "${folder:?}/n$1"
+    alone=$1 JUMPMQ_JAVA_OPTS=-Xmx512m begin_alone
+    "${members[@]}" parked "$(uri "$1")" "$keys" 1000000 "${backlog[1]}" "$2"
+}
+
+# The parked keys go on receiving messages, whose cost counts towards the delivered ones.
+# shellcheck disable=SC2016 # The expressions are awk's.
+parked() {
+    park $second 1000
+    park $third 10000
+    alternate elastic parked-few parked-many
+    echo "1,000 parked keys: the others get $(spread '$1 / $3' parked-few elastic) times the rate without any," \
+        "at $(spread '$2 / $4' parked-few elastic) times the CPU"
+    echo "10,000 parked keys: $(spread '$2 / $4' parked-many parked-few) times the CPU of 1,000"
+    end $second
+    end $third
+    rm -rf "${folder:?}/n$second"
 }
 
 # Each part has a fresh broker.

@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
  * movement URI KEYS                    which keys move when members join, leave and restart
  * stall    URI KEYS BACKLOG BYTES      gives one of 12 members a backlog, and stays connected without acknowledging
  * reassign URI KEYS BACKLOG BYTES MEMBERS   the time that a join and a leave take, without and with a backlog
+ * parked   URI KEYS BACKLOG BYTES PARKED    parks keys, with a backlog behind them, and checks that all others flow
  * </pre>
  */
 @SuppressWarnings("SystemOut") // A program for people.
@@ -31,6 +32,8 @@ public final class ElasticMembers {
     private static final int CONFIRM_EVERY = 5_000;
     private static final int CHANGES = 300;
     private static final long TIMEOUT_SECONDS = 300;
+    private static final Map<String, Object> RETRYING =
+            Map.of("x-elastic", true, "x-delayed-retry-type", "returned", "x-delayed-retry-min", 3_600_000);
 
     private final Connection connection;
     private final Channel control;
@@ -50,7 +53,7 @@ public final class ElasticMembers {
         control = connection.createChannel();
         control.confirmSelect();
         control.exchangeDeclare(name, "fanout", true);
-        control.queueDeclare(name, true, false, false, Map.of("x-elastic", true));
+        control.queueDeclare(name, true, false, false, name.equals("parked") ? RETRYING : Map.of("x-elastic", true));
         control.queueBind(name, name, "");
     }
 
@@ -66,6 +69,7 @@ public final class ElasticMembers {
                 case "movement" -> queue.movement();
                 case "stall" -> queue.stall(sizes[1], sizes[2]);
                 case "reassign" -> queue.reassign(sizes[1], sizes[2], sizes[3]);
+                case "parked" -> queue.park(sizes[1], sizes[2], sizes[3]);
                 default -> throw new IllegalArgumentException("unknown part " + arguments[0]);
             }
         }
@@ -122,6 +126,20 @@ public final class ElasticMembers {
                 bytes);
         print("stalled");
         TimeUnit.HOURS.sleep(1); // The script ends this process.
+    }
+
+    private void park(int backlog, int bytes, int count) throws Exception {
+        int[] parked = IntStream.range(0, count).toArray();
+        publish(parked, count, bytes);
+        for (int i = 0; i < count; i++) {
+            control.basicNack(control.basicGet(name, false).getEnvelope().getDeliveryTag(), false, true);
+        }
+        publish(parked, backlog, bytes);
+        join(0, false);
+        roundTrip(IntStream.range(count, owners.length).toArray());
+        print(
+                "%d keys are parked with %d messages; all %d other keys were delivered",
+                count, control.messageCount(name), owners.length - count);
     }
 
     private void reassign(int backlog, int bytes, int count) throws Exception {
@@ -191,12 +209,15 @@ public final class ElasticMembers {
 
     /** Publishes each key once, and returns who received it. */
     private int[] observeOwners() throws Exception {
-        publish(IntStream.range(0, owners.length).toArray(), owners.length, 0);
-        if (!arrivals.tryAcquire(owners.length, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-            throw new TimeoutException(
-                    "only " + arrivals.availablePermits() + " of " + owners.length + " keys arrived");
-        }
+        roundTrip(IntStream.range(0, owners.length).toArray());
         return owners.clone();
+    }
+
+    private void roundTrip(int[] keys) throws Exception {
+        publish(keys, keys.length, 0);
+        if (!arrivals.tryAcquire(keys.length, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            throw new TimeoutException("only " + arrivals.availablePermits() + " of " + keys.length + " keys arrived");
+        }
     }
 
     /** The routing keys are those of {@code jumpmq perf}. */

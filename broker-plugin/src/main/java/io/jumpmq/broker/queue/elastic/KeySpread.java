@@ -8,7 +8,6 @@ import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Traffic;
 import io.jumpmq.ring.hash.ElasticHash;
-import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
@@ -32,8 +31,7 @@ public final class KeySpread {
     private final HotKeys sample = new HotKeys(HOT_KEY_SAMPLES);
 
     private final int buckets;
-    private final KeySource source;
-    private final boolean isByGroup;
+    private final MessageKeys source;
     private final Consumer<QueueEvent> events;
 
     private long withoutKey;
@@ -48,20 +46,18 @@ public final class KeySpread {
 
     public KeySpread(ElasticSettings settings, Consumer<QueueEvent> events) {
         this.buckets = settings.buckets();
-        this.source = new KeySource(settings.hashHeader(), settings.hashProperty());
-        this.isByGroup = ElasticSettings.GROUP_ID.equals(settings.hashProperty());
+        this.source = new MessageKeys(settings);
         this.events = events;
     }
 
     /** Counts a message, and returns its bucket. An empty key is no key. */
     public int bucketOf(Message message, long nowMillis) {
-        Object key = isByGroup ? message.header().groupId() : source.keyOf(message);
-        boolean hasKey = key instanceof byte[] bytes ? bytes.length > 0 : key != null && !key.equals("");
-        withoutKey += hasKey ? 0 : 1;
-        int bucket = ElasticHash.bucket(KeySource.hash(HashAlgorithm.JUMP, hasKey ? key : ""), buckets);
+        Object key = source.keyOf(message);
+        withoutKey += key.equals("") ? 1 : 0;
+        int bucket = ElasticHash.bucket(MessageKeys.hash(key), buckets);
         vote(bucket, nowMillis);
         if (sample.wants()) {
-            byte[] bytes = KeySource.bytes(hasKey ? key : "");
+            byte[] bytes = KeySource.bytes(key);
             sample.see(bytes, bucket);
         }
         return bucket;
