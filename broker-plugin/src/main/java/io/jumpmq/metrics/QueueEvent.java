@@ -45,4 +45,7 @@ public sealed interface QueueEvent {
      * @param exchange the exchange and its virtual host, in words
      */
     record Retrying(String exchange, String destination) implements QueueEvent {}
+
+    /** No replica can read a state record, so the queue starts without it. */
+    record StateLost(long position) implements QueueEvent {}
 }

@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.StateFormat;
 import io.jumpmq.broker.queue.stored.LogListener.Loaded;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.LogListener.Unreadable;
+import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.repair.StoreInspection;
@@ -18,7 +20,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What an elastic queue needs of its log: buckets, loads by position, and its assignment table. */
+/** What an elastic queue needs of its log: buckets, loads by position, its assignment table and state records. */
 class ElasticLogTest {
     private static final long UNLIMITED = Long.MAX_VALUE / 2;
 
@@ -109,6 +111,59 @@ class ElasticLogTest {
             churn();
         }
         assertThat(replica.disk.list()).doesNotContain(Segment.name(1));
+    }
+
+    private void putState(long position, String state) {
+        Message wrapped = StateFormat.wrap((byte) 1, state.getBytes(UTF_8));
+        replica.call(log ->
+                log.put(new Stored(position, wrapped, Long.MAX_VALUE, 0, null, true, false, null, Stored.STATE)));
+        replica.safe();
+        replica.settle();
+    }
+
+    @Test
+    void aStateRecordOutlivesItsSegmentAndIsNeverLoadedAsAMessage() throws IOException {
+        putState(0, "paused");
+        put(1, 2, 100);
+        putState(5_000, "alone in its index block");
+        for (int starts = 0; starts < 3; starts++) {
+            churn();
+            restart(starts);
+            replica.call(log -> log.load(0, Priorities.ALL, 10, 1 << 20, 0));
+
+            assertThat(replica.recovered().states()).containsExactly(0L, 5_000L);
+            assertThat(replica.recovered().count()).isEqualTo(1);
+            assertThat(replica.recovered().end()).isEqualTo(5_001);
+            assertThat(replica.loads.remove(0).messages()).map(Stored::position).containsExactly(1L);
+            assertThat(replica.read(0).messages()).map(Stored::isState).containsExactly(true, false, true);
+            assertThat(replica.contents().get(0L)).startsWith("paused");
+        }
+        assertThat(replica.disk.list()).doesNotContain(Segment.name(1));
+    }
+
+    @Test
+    void aDamagedStateRecordIsReportedAndNeverCountsAsAMessage() throws IOException {
+        putState(0, "paused");
+        putState(1, "intact");
+        restart(2);
+        assertThat(replica.disk.damage("paused".getBytes(UTF_8))).isTrue();
+
+        StoreDisks disks = new StoreDisks(replica.catalog.kill(), replica.disk.kill(), new SimulatedDisk());
+        try (StoreInspection inspection = StoreInspection.open(() -> {}, disks)) {
+            assertThat(inspection.check().findings())
+                    .map(StoreInspection.Finding::what)
+                    .containsExactly("state record 0 of queue 'q' in vhost '/' cannot be read");
+            inspection.repair();
+        }
+        SteppedReplica repaired = new SteppedReplica((SimulatedDisk) disks.catalog(), (SimulatedDisk) disks.messages());
+        assertThat(repaired.recovered().states()).containsExactly(1L);
+
+        for (int starts = 1; starts < 3; starts++) {
+            churn();
+            restart(starts);
+            assertThat(replica.recovered().states()).containsExactly(0L, 1L);
+            assertThat(replica.recovered().count()).isZero();
+        }
     }
 
     @Test

@@ -47,6 +47,9 @@ public final class ClusterRecord {
     /** From this version on, members have {@link NodeTags}, and replicas spread over {@code Zones}. */
     public static final int ZONES = 5;
 
+    /** From this version on, a queue's log may hold {@code StateRecords}. */
+    public static final int STATE_RECORDS = 5;
+
     /** From this version on, a candidate may ask for an election: {@link ReplicaRequest.Kind#ELECT}. */
     public static final int CANDIDATE_ELECTIONS = 5;
 

@@ -56,7 +56,7 @@ final class Browsing {
                 .max()
                 .ifPresent(last -> next = Math.min(next, last + 1));
         for (LogListener.Stored stored : loaded.messages()) {
-            if (stored.death() == null) {
+            if (stored.death() == null && !stored.isState()) {
                 page.putIfAbsent(stored.position(), stored);
             }
         }

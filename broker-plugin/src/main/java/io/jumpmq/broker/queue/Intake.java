@@ -27,9 +27,6 @@ final class Intake {
     private final QueueOutput output;
     private final QueueCounters counters;
 
-    /** The position that the next message gets. */
-    long nextPosition;
-
     Intake(
             Backlog ready,
             Feed feed,
@@ -88,7 +85,8 @@ final class Intake {
     }
 
     private QueueEntry newEntry(Message message, @Nullable Stamp stamp, long nowMillis) {
-        return ready.newEntry(message, nextPosition++, feed.limits().expiry(message, nowMillis), stamp, nowMillis);
+        return ready.newEntry(
+                message, storage.newPosition(), feed.limits().expiry(message, nowMillis), stamp, nowMillis);
     }
 
     /** Under {@code at-least-once}, dead messages count until their dead letters are safe, as in RabbitMQ. */

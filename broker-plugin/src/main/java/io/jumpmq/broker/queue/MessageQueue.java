@@ -27,6 +27,7 @@ import io.jumpmq.broker.queue.elastic.ElasticFeed;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.forward.ForwardPaging;
 import io.jumpmq.broker.queue.forward.Forwarding;
+import io.jumpmq.broker.queue.log.LogReplay;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -45,6 +46,7 @@ import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Stamp;
+import io.jumpmq.metrics.QueueEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -157,12 +159,12 @@ public final class MessageQueue {
 
     /** New messages get no lower position than this. */
     public void publishFrom(long position) {
-        intake.nextPosition = Math.max(intake.nextPosition, position);
+        storage.continueFrom(position);
     }
 
     /** The position that the next message gets. */
     public long nextPosition() {
-        return intake.nextPosition;
+        return storage.nextPosition();
     }
 
     /** No ready or unsettled message has a lower position, and no later one will. */
@@ -475,10 +477,31 @@ public final class MessageQueue {
 
     // The log.
 
-    /** The log has these messages from before this queue began. To be called before anything is published. */
-    public void recover(LogListener.Recovered recovered) {
+    /**
+     * Takes over what the log has from before this queue began. Nothing may be published until {@code then} runs, which
+     * is at once unless state records must be read.
+     */
+    public void recover(LogListener.Recovered recovered, Runnable then) {
+        publishFrom(recovered.end());
+        new LogReplay(storage.log(), () -> isClosed, storage.states()::recovered, this::stateLost)
+                .read(recovered.states(), () -> {
+                    restore(recovered);
+                    then.run();
+                });
+    }
+
+    /** The same, on a log that answers reads at once. */
+    void recover(LogListener.Recovered recovered) {
+        recover(recovered, () -> {});
+    }
+
+    private void stateLost(long position) {
+        output.report(new QueueEvent.StateLost(position));
+        storage.log().delete(position);
+    }
+
+    private void restore(LogListener.Recovered recovered) {
         if (recovered.last() >= 0) {
-            publishFrom(recovered.last() + 1);
             ready.recover(recovered);
         }
         if (recovered.table() != null) {

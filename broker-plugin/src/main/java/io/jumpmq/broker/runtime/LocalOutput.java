@@ -1,5 +1,6 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -169,6 +170,11 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     @Override
     public void report(QueueEvent event) {
         context.queues().report(queue, event);
+    }
+
+    @Override
+    public boolean mayStoreState() {
+        return context.commands().catalog().cluster().allKnow(ClusterRecord.STATE_RECORDS);
     }
 
     @Override

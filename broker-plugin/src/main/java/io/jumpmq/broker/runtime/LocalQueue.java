@@ -119,10 +119,15 @@ final class LocalQueue implements QueueLeader {
     @Override
     public void start(Recovered recovered, long firstPosition) {
         if (!mailbox.isClosed() && deletion.isOpen()) {
-            isStarted = true;
-            core.update(queue.settings(), loop.nowMillis());
-            core.recover(recovered);
             core.publishFrom(firstPosition);
+            core.update(queue.settings(), loop.nowMillis());
+            core.recover(recovered, () -> serve(firstPosition));
+        }
+    }
+
+    private void serve(long firstPosition) {
+        if (!mailbox.isClosed()) {
+            isStarted = true;
             resumptions.start(firstPosition);
             mailbox.release(Hold.START);
         }

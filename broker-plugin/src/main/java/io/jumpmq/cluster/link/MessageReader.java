@@ -3,6 +3,7 @@ package io.jumpmq.cluster.link;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.message.StateFormat;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,7 @@ public final class MessageReader {
     private @Nullable MessageHeader header;
     private byte @Nullable [] kept;
 
-    /** One for messages of these formats. */
+    /** One for messages of these formats, and for state records. */
     public MessageReader(List<MessageFormat> formats) {
         this.formats = formats;
     }
@@ -51,6 +52,9 @@ public final class MessageReader {
             if (format.number() == number) {
                 return format;
             }
+        }
+        if (number == StateFormat.INSTANCE.number()) {
+            return StateFormat.INSTANCE;
         }
         throw new IllegalStateException("unsupported message format " + number);
     }

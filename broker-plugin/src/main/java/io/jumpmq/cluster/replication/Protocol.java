@@ -71,6 +71,7 @@ final class Protocol {
     private static final int ANNOTATED = 2;
     private static final int STAMPED = 4;
     private static final int BUCKETED = 8;
+    private static final int STATE_RECORD = 16;
 
     private Protocol() {}
 
@@ -92,13 +93,14 @@ final class Protocol {
         out.writeByte((stored.persistent() ? PERSISTENT : 0)
                 | (stored.annotated() ? ANNOTATED : 0)
                 | (stamp == null ? 0 : STAMPED)
-                | (stored.bucket() == Stored.NO_BUCKET ? 0 : BUCKETED));
+                | (Stored.isBucket(stored.bucket()) ? BUCKETED : 0)
+                | (stored.isState() ? STATE_RECORD : 0));
         out.writeLong(stored.position()).writeLong(stored.expiresAtMillis());
         out.writeInt(Inventory.state(stored.deliveryCount(), stored.death()));
         if (stamp != null) {
             out.writeLong(stamp.origin()).writeLong(stamp.number()).writeLong(stamp.refused());
         }
-        if (stored.bucket() != Stored.NO_BUCKET) {
+        if (Stored.isBucket(stored.bucket())) {
             out.writeShort(stored.bucket());
         }
         messages.write(out, stored.message());
@@ -120,7 +122,7 @@ final class Protocol {
                 (flags & PERSISTENT) != 0,
                 (flags & ANNOTATED) != 0,
                 stamp,
-                bucket);
+                (flags & STATE_RECORD) == 0 ? bucket : Stored.STATE);
     }
 
     static void write(ByteBuf out, Inventory inventory) {

@@ -37,6 +37,12 @@ public final class QueueEventLog {
                     "{}: queue '{}' is full or down, so its due messages wait and are retried every second",
                     retrying.exchange(),
                     retrying.destination());
+        } else if (event instanceof QueueEvent.StateLost lost) {
+            SERVER.warn(
+                    "{}: cannot read the state record at position {}. No message is lost, but the queue may have"
+                            + " forgotten message ids, paused keys, ring barriers or assignment numbers. Check the disk",
+                    queue,
+                    lost.position());
         }
     }
 

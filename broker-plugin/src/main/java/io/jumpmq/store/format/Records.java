@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.message.StateFormat;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.broker.runtime.DamagedMessage;
@@ -103,6 +104,9 @@ public final class Records {
     /** A flag of a damaged message: its bucket follows. */
     private static final byte DAMAGED_BUCKETED = 2;
 
+    /** Another such flag: it was a state record. */
+    private static final byte DAMAGED_STATE = 4;
+
     /** A bit of a message's state that {@link DeliveryState} leaves free: a stamp follows. */
     private static final int STAMPED = 1 << 28;
 
@@ -153,7 +157,7 @@ public final class Records {
     }
 
     private static int bucketBytes(int bucket) {
-        return bucket == Stored.NO_BUCKET ? 0 : Short.BYTES;
+        return Stored.isBucket(bucket) ? Short.BYTES : 0;
     }
 
     /** Puts a message's payload up to its body. */
@@ -167,7 +171,7 @@ public final class Records {
                 .putLong(queue)
                 .putLong(stored.position())
                 .putLong(stored.expiresAtMillis())
-                .putInt(state | (stamp == null ? 0 : STAMPED) | (stored.bucket() == Stored.NO_BUCKET ? 0 : BUCKETED));
+                .putInt(state | (stamp == null ? 0 : STAMPED) | (Stored.isBucket(stored.bucket()) ? BUCKETED : 0));
         if (stamp != null) {
             out.putLong(stamp.origin()).putLong(stamp.number()).putLong(stamp.refused());
         }
@@ -181,7 +185,7 @@ public final class Records {
     }
 
     private static void putBucket(ByteBuffer out, int bucket) {
-        if (bucket != Stored.NO_BUCKET) {
+        if (Stored.isBucket(bucket)) {
             out.putShort((short) bucket);
         }
     }
@@ -194,7 +198,8 @@ public final class Records {
     /** Puts a damaged message's payload. Whether it was persistent is unknown, so it counts as persistent. */
     public static void putDamaged(
             ByteBuffer out, DamagedMessage message, int bodyBytes, int bucket, byte[] unreadable) {
-        out.put(DAMAGED).put((byte) (PERSISTENT | (bucket == Stored.NO_BUCKET ? 0 : DAMAGED_BUCKETED)));
+        int kind = (Stored.isBucket(bucket) ? DAMAGED_BUCKETED : 0) | (bucket == Stored.STATE ? DAMAGED_STATE : 0);
+        out.put(DAMAGED).put((byte) (PERSISTENT | kind));
         out.putLong(message.queue()).putLong(message.position());
         out.putLong(Segment.number(message.file())).putLong(message.offset()).putInt(bodyBytes);
         putBucket(out, bucket);
@@ -319,9 +324,12 @@ public final class Records {
                 : new Stamp(in.getLong(from), in.getLong(from + Long.BYTES), in.getLong(from + 2 * Long.BYTES));
     }
 
-    /** The bucket in the payload of a message or a damaged message, or {@link Stored#NO_BUCKET}. */
+    /** The {@link Stored#bucket} in the payload of a message or a damaged message. */
     public static int bucket(ByteBuffer in, int at) {
-        if (in.get(at) == DAMAGED) {
+        boolean isDamaged = in.get(at) == DAMAGED;
+        if (isDamaged ? (in.get(at + 1) & DAMAGED_STATE) != 0 : format(in, at) == StateFormat.INSTANCE.number()) {
+            return Stored.STATE;
+        } else if (isDamaged) {
             return (in.get(at + 1) & DAMAGED_BUCKETED) == 0 ? Stored.NO_BUCKET : in.getChar(at + DAMAGED_FIXED);
         }
         return (in.getInt(at + STATE_AT) & BUCKETED) == 0 ? Stored.NO_BUCKET : in.getChar(bucketAt(in, at));

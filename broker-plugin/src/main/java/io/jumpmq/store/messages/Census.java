@@ -44,6 +44,7 @@ interface Census {
         private final List<Died> dead = new ArrayList<>();
         private final Map<Integer, Sums> ready = new TreeMap<>();
         private final PackedPositions buckets = new PackedPositions();
+        private final List<Long> states = new ArrayList<>();
         private long first = Long.MAX_VALUE;
         private long last = -1;
 
@@ -56,6 +57,10 @@ interface Census {
 
         @Override
         public void add(long position, int bodyBytes, int state, int priority, boolean persistent, int bucket) {
+            if (bucket == Stored.STATE) {
+                states.add(position);
+                return;
+            }
             first = Math.min(first, position);
             last = Math.max(last, position);
             if (DeliveryState.reason(state) != null) {
@@ -87,15 +92,15 @@ interface Census {
 
         Recovered result(long seen, byte @Nullable [] table) {
             if (last < 0) {
-                return table == null
+                return table == null && states.isEmpty()
                         ? Recovered.NOTHING
-                        : new Recovered(-1, -1, -1, List.of(), List.of(), BucketedPositions.NONE, table);
+                        : new Recovered(-1, -1, -1, List.of(), List.of(), BucketedPositions.NONE, table, states);
             }
             dead.sort(Comparator.comparingLong(Died::position));
             List<Group> groups = new ArrayList<>();
             ready.forEach((priority, sums) -> groups.add(
                     new Group(priority, sums.count, sums.bytes, sums.persistentCount, sums.persistentBytes)));
-            return new Recovered(first, last, seen, dead, groups, buckets.finish(), table);
+            return new Recovered(first, last, seen, dead, groups, buckets.finish(), table, states);
         }
     }
 

@@ -19,6 +19,9 @@ public final class DeliveryState {
     /** The marks. Both known ones set the sign bit, with which earlier releases ignore a fate. */
     static final int UNMARKED = 0;
 
+    /** Marks a state record. */
+    static final int STATE = 1;
+
     static final int NORMAL = 2;
     static final int HIGH = 3;
 

@@ -205,7 +205,7 @@ final class IndexBlock {
 
     /** Whether {@link #countRuns} can describe its messages, as far as the block knows them. */
     boolean isPlain() {
-        return priorities == null && buckets == null && (anyFlags() & TRANSIENT) == 0;
+        return priorities == null && buckets == null && (anyFlags() & TRANSIENT) == 0 && !hasMark(DeliveryState.STATE);
     }
 
     private int anyFlags() {
@@ -216,10 +216,10 @@ final class IndexBlock {
         return flags;
     }
 
-    /** Whether a message may lack a {@linkplain DeliveryState#mark mark}. */
-    boolean hasUnmarked() {
+    /** Whether an entry may have this {@linkplain DeliveryState#mark mark}. */
+    boolean hasMark(int mark) {
         for (int slot = 0; slot < slots; slot++) {
-            if ((sizes[slot] & MARK_BITS) == DeliveryState.UNMARKED) {
+            if ((sizes[slot] & MARK_BITS) == mark) {
                 return true;
             }
         }
@@ -296,11 +296,17 @@ final class IndexBlock {
     }
 
     int bucket(int slot) {
+        if (mark(slot) == DeliveryState.STATE) {
+            return Stored.STATE;
+        }
         return buckets == null || (bodies[slot] & BUCKETED) == 0 ? Stored.NO_BUCKET : buckets[slot];
     }
 
     void setBucket(int slot, int bucket) {
-        if (bucket == Stored.NO_BUCKET) {
+        if (bucket == Stored.STATE) {
+            sizes[slot] = (sizes[slot] & ~MARK_BITS) | DeliveryState.STATE | EXACT;
+        }
+        if (!Stored.isBucket(bucket)) {
             bodies[slot] &= ~BUCKETED;
             return;
         }

@@ -59,6 +59,10 @@ public final class MessageSegments {
         public static final Comparator<Slot> BY_PLACE =
                 Comparator.comparingLong(slot -> MessageIndex.place(slot.segment, slot.offset));
 
+        public boolean isState() {
+            return DeliveryState.mark(fate) == DeliveryState.STATE;
+        }
+
         /** Whether it died and is kept until its dead letter is safe. */
         public boolean died() {
             return DeliveryState.reason(fate) != null;
@@ -283,7 +287,16 @@ public final class MessageSegments {
     /** Where the next messages of a queue with these priorities are, from a position on; at least one if there is any. */
     public List<Slot> find(long queue, long from, Priorities priorities, int maxMessages, int maxBytes) {
         return index.find(
-                queue, from, (mark, priority, isExact) -> priorities.contains(priority), maxMessages, maxBytes);
+                queue,
+                from,
+                (mark, priority, isExact) -> mark != DeliveryState.STATE && priorities.contains(priority),
+                maxMessages,
+                maxBytes);
+    }
+
+    /** As {@link #find}, for messages of all priorities and for state records. */
+    public List<Slot> findAll(long queue, long from, int maxMessages, int maxBytes) {
+        return index.find(queue, from, (mark, priority, isExact) -> true, maxMessages, maxBytes);
     }
 
     // Space, and what cannot be read.

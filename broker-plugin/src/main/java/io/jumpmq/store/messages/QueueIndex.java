@@ -65,6 +65,16 @@ public final class QueueIndex {
         return count;
     }
 
+    /** As {@link #count}, without the state records. It visits every entry. */
+    public long countMessages() {
+        long[] messages = {0};
+        visitSlots(0, (block, slot, position) -> {
+            messages[0] += block.mark(slot) == DeliveryState.STATE ? 0 : 1;
+            return true;
+        });
+        return messages[0];
+    }
+
     /** How many messages its blocks have memory for. */
     long capacity() {
         return blocks.values().stream().mapToLong(IndexBlock::capacity).sum();
@@ -266,7 +276,7 @@ public final class QueueIndex {
     /** Whether a message may lack a {@linkplain DeliveryState#mark mark}. */
     boolean hasUnmarked() {
         for (IndexBlock block : blocks.values()) {
-            if (block.hasUnmarked()) {
+            if (block.hasMark(DeliveryState.UNMARKED)) {
                 return true;
             }
         }

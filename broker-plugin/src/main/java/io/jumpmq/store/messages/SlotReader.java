@@ -1,6 +1,7 @@
 package io.jumpmq.store.messages;
 
 import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.message.StateFormat;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.messages.MessageSegments.Slot;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reads messages back. Those that lie close together come with one access to the disk; where that fails, each is tried by
@@ -25,9 +27,10 @@ public final class SlotReader {
     private final Map<Integer, MessageFormat> formats;
     private ByteBuffer window = ByteBuffer.allocate(0); // Most brokers never read back.
 
-    /** Reads messages of these formats; others cannot be read. */
+    /** Reads messages of these formats, and state records; others cannot be read. */
     public SlotReader(List<MessageFormat> formats) {
-        this.formats = formats.stream().collect(Collectors.toUnmodifiableMap(MessageFormat::number, format -> format));
+        this.formats = Stream.concat(formats.stream(), Stream.of(StateFormat.INSTANCE))
+                .collect(Collectors.toUnmodifiableMap(MessageFormat::number, format -> format));
     }
 
     /** What was read, and what could not be. */

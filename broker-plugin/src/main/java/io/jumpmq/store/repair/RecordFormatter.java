@@ -111,7 +111,11 @@ public final class RecordFormatter {
 
     private static String bucket(ByteBuffer in, int at) {
         int bucket = Records.bucket(in, at);
-        return bucket == Stored.NO_BUCKET ? "" : " bucket " + bucket;
+        return switch (bucket) {
+            case Stored.NO_BUCKET -> "";
+            case Stored.STATE -> " queue state";
+            default -> " bucket " + bucket;
+        };
     }
 
     private static String marks(ByteBuffer in, int at) {

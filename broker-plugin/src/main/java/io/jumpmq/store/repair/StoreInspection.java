@@ -259,15 +259,17 @@ public final class StoreInspection implements AutoCloseable {
             Map<Long, Long> live = new TreeMap<>();
             for (long queue : log.index().queues()) {
                 QueueIndex index = log.index().known(queue);
-                if (index != null && index.count() > 0) {
-                    live.put(queue, (long) index.count());
+                long messages = index == null ? 0 : index.countMessages();
+                if (messages > 0) {
+                    live.put(queue, messages);
                 }
             }
             return new Report(List.copyOf(findings), files, bytes, records, live, Map.copyOf(names));
         }
 
         private String describe(long queue, long position) {
-            return "message " + position + " of " + queue(queue);
+            MessageSegments.Slot slot = log.index().find(queue, position);
+            return (slot != null && slot.isState() ? "state record " : "message ") + position + " of " + queue(queue);
         }
 
         private String queue(long id) {

@@ -57,7 +57,8 @@ record LogReader(
     }
 
     Runnable read(QueueLog log, long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
-        Found found = find(log, from, Priorities.ALL, maxMessages, maxBytes);
+        List<Slot> slots = segments.findAll(log.queue, from, maxMessages, maxBytes);
+        Found found = first(slots, deferred.of(log, from), maxMessages, maxBytes);
         return () -> log.loop().submit(receiver, loaded(read(found), 0, Long.MAX_VALUE));
     }
 
@@ -92,7 +93,13 @@ record LogReader(
         List<Slot> slots = segments.find(log.queue, from, priorities, maxMessages, maxBytes);
         NavigableMap<Long, Stored> waiting = deferred.of(log, from);
         waiting.values()
-                .removeIf(one -> !priorities.contains(one.message().header().priority()));
+                .removeIf(one -> one.isState()
+                        || !priorities.contains(one.message().header().priority()));
+        return first(slots, waiting, maxMessages, maxBytes);
+    }
+
+    /** The written or the deferred entries, whichever come first. */
+    private static Found first(List<Slot> slots, NavigableMap<Long, Stored> waiting, int maxMessages, int maxBytes) {
         if (waiting.isEmpty()) {
             return new Found(slots, List.of());
         }

@@ -1,6 +1,5 @@
 package io.jumpmq.store.writer;
 
-import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.store.messages.MessageSegments.Slot;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -59,7 +58,7 @@ final class ReplicaScan {
         int messages = STEP_MESSAGES;
         while (!remaining.isEmpty() && bytes > 0 && messages > 0) {
             QueueLog log = remaining.element();
-            List<Slot> slots = reader.segments().find(log.queue, from, Priorities.ALL, messages, bytes);
+            List<Slot> slots = reader.segments().findAll(log.queue, from, messages, bytes);
             long end = slots.isEmpty() ? 0 : slots.get(slots.size() - 1).position() + 1;
             if (!slots.isEmpty()) {
                 reading.execute(reader.verify(log, slots));

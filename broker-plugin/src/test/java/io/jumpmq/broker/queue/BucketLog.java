@@ -19,6 +19,7 @@ import java.util.TreeMap;
 /** An elastic queue's log in memory. A load sees the log as it is at the call, and is answered when the test says so. */
 final class BucketLog implements MessageLog {
     final TreeMap<Long, Stored> kept = new TreeMap<>();
+    final TreeMap<Long, Stored> states = new TreeMap<>();
     final ArrayDeque<Loaded> answers = new ArrayDeque<>();
 
     /** What it keeps and cannot read. */
@@ -39,18 +40,20 @@ final class BucketLog implements MessageLog {
 
     @Override
     public boolean append(QueueEntry entry, boolean persistent) {
-        kept.put(entry.position(), entry.stored(persistent));
+        (entry.bucket() == Stored.STATE ? states : kept).put(entry.position(), entry.stored(persistent));
         return true;
     }
 
     @Override
     public void delete(long position) {
         kept.remove(position);
+        states.remove(position);
     }
 
     @Override
     public void deleteAll(long first, long last) {
         kept.subMap(first, true, last, true).clear();
+        states.subMap(first, true, last, true).clear();
     }
 
     @Override
@@ -71,6 +74,7 @@ final class BucketLog implements MessageLog {
     @Override
     public void deleteQueue() {
         kept.clear();
+        states.clear();
         table = null;
     }
 
@@ -123,7 +127,8 @@ final class BucketLog implements MessageLog {
                 List.of(),
                 List.of(new LogListener.Group(0, all.size(), bytes(all), persistent.size(), bytes(persistent))),
                 visitor -> all.forEach(stored -> visitor.visit(stored.position(), stored.bucket())),
-                table);
+                table,
+                List.copyOf(states.keySet()));
     }
 
     private static long bytes(List<Stored> messages) {
@@ -146,7 +151,9 @@ final class BucketLog implements MessageLog {
 
     @Override
     public void read(long from, int maxCount, int maxBytes, Receiver<Loaded> receiver) {
-        throw new AssertionError("no origin resumes");
+        TreeMap<Long, Stored> all = new TreeMap<>(kept.tailMap(from));
+        all.putAll(states.tailMap(from));
+        receiver.receive(new Loaded(0, all.values().stream().limit(maxCount).toList()));
     }
 
     @Override

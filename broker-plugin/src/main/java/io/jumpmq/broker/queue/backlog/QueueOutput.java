@@ -46,8 +46,13 @@ public interface QueueOutput extends ForwardOutput {
         return null;
     }
 
-    /** An elastic queue has something for the operator's log. */
+    /** The queue has something for the operator's log. */
     default void report(QueueEvent event) {}
+
+    /** Whether all nodes can read {@code StateRecords}. */
+    default boolean mayStoreState() {
+        return true;
+    }
 
     /** The queue should be deleted. Said once each time it falls out of use; it works on until it is deleted. */
     void unused(UnusedReason reason);

@@ -6,18 +6,21 @@ import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PendingConfirm;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.ArrayDeque;
 import java.util.NavigableSet;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Puts a queue's messages into its log and takes them out again, and accounts for where they are. */
 public final class QueueStorage {
     private final MessageLog log;
     private final QueueOutput output;
+    private final StateRecords states;
     private final boolean isDurable;
     private final boolean isQuorum;
     private final boolean hasPriorities;
@@ -31,6 +34,7 @@ public final class QueueStorage {
     /** The persistent messages, paged-out ones included. */
     public final Sum persistent = new Sum();
 
+    private long nextPosition;
     private long oldestRemoved = Long.MAX_VALUE;
     private long headerBytes;
     private long reservedBytes;
@@ -44,10 +48,29 @@ public final class QueueStorage {
         this.isDurable = settings.durable();
         this.isQuorum = settings.quorum();
         this.hasPriorities = settings.maxPriority() > 0;
+        this.states = new StateRecords(log, isDurable, this::newPosition, output::mayStoreState);
     }
 
     public MessageLog log() {
         return log;
+    }
+
+    public StateRecords states() {
+        return states;
+    }
+
+    /** The position that the next message or state record gets. */
+    public long nextPosition() {
+        return nextPosition;
+    }
+
+    public long newPosition() {
+        return nextPosition++;
+    }
+
+    /** Gives no lower position than this from now on. */
+    public void continueFrom(long position) {
+        nextPosition = Math.max(nextPosition, position);
     }
 
     /** Size of what the messages in memory have beside their bodies. A header that several share counts for each. */
@@ -102,6 +125,7 @@ public final class QueueStorage {
 
     /** Everything up to and including this position is durable. */
     public void durable(long position) {
+        states.durable(position);
         while (!becomingDurable.isEmpty() && becomingDurable.element().position() <= position) {
             becomingDurable.remove().accept();
         }
@@ -321,7 +345,9 @@ public final class QueueStorage {
     public void deleteAll(long end, NavigableSet<Long> spared) {
         hasUnreadable = false;
         long from = 0;
-        for (long position : spared) {
+        NavigableSet<Long> kept = new TreeSet<>(spared);
+        kept.addAll(states.positions());
+        for (long position : kept) {
             deleteRange(from, position - 1);
             from = position + 1;
         }
@@ -336,6 +362,7 @@ public final class QueueStorage {
 
     /** Deletes the queue from the log. Its publishers are confirmed: nothing can be lost any more. */
     public void deleteQueue() {
+        states.abandon();
         if (isDurable || log.loads()) {
             log.deleteQueue();
         }
@@ -345,6 +372,7 @@ public final class QueueStorage {
 
     /** The queue has forgotten its messages. Publishers that still wait cannot be confirmed. */
     public void abandon() {
+        states.abandon();
         persistent.add(-persistent.count, -persistent.bytes);
         headerBytes = 0;
         reservedBytes = 0;

@@ -69,8 +69,8 @@ public interface MessageLog {
     void saveTable(byte[] table);
 
     /**
-     * Reads messages of all priorities in order, dead ones too, as they are at this call; at least one if there is any. Reports
-     * unreadable messages and quarantines nothing. The receiver is called on the queue's loop.
+     * Reads all entries in order, also dead messages and {@link StateRecords}, as they are at this call; at least one
+     * if there is any. Reports unreadable ones and quarantines nothing. The receiver is called on the queue's loop.
      */
     void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver);
 

@@ -44,7 +44,7 @@ public interface LogListener {
      * @param death why it died, if it was told to have died
      * @param persistent whether it survives a restart
      * @param annotated whether its header changed after it was enqueued
-     * @param bucket 0 to 65,535 in an elastic queue, otherwise {@link #NO_BUCKET}
+     * @param bucket 0 to 65,535 in an elastic queue, otherwise {@link #NO_BUCKET}; or {@link #STATE}
      */
     record Stored(
             long position,
@@ -57,6 +57,9 @@ public interface LogListener {
             @Nullable Stamp stamp,
             int bucket) {
         public static final int NO_BUCKET = -1;
+
+        /** In place of a bucket: the entry is one of the queue's {@code StateRecords}, and not a message. */
+        public static final int STATE = 1 << 16;
 
         /** A message without a bucket. */
         public Stored(
@@ -75,6 +78,14 @@ public interface LogListener {
         public Stored(
                 long position, Message message, long expiresAtMillis, int deliveryCount, @Nullable DeathReason death) {
             this(position, message, expiresAtMillis, deliveryCount, death, true, false, null);
+        }
+
+        public static boolean isBucket(int bucket) {
+            return bucket != NO_BUCKET && bucket != STATE;
+        }
+
+        public boolean isState() {
+            return bucket == STATE;
         }
     }
 
@@ -100,6 +111,7 @@ public interface LogListener {
      *     the queue's settings require; {@code MessageLog.load} selects by the same values
      * @param buckets those of the ready messages that have a bucket
      * @param table what {@code MessageLog.saveTable} saved last; null if there is none, or it was lost
+     * @param states the ascending positions of the state records, which the other fields leave out
      */
     @SuppressWarnings("ArrayRecordComponent") // The table is never changed or compared.
     record Recovered(
@@ -109,12 +121,13 @@ public interface LogListener {
             List<Died> dead,
             List<Group> ready,
             BucketedPositions buckets,
-            byte @Nullable [] table) {
+            byte @Nullable [] table,
+            List<Long> states) {
         public static final Recovered NOTHING = new Recovered(-1, -1, -1, List.of(), List.of());
 
         /** For a queue that is not elastic. */
         public Recovered(long first, long last, long seen, List<Died> dead, List<Group> ready) {
-            this(first, last, seen, dead, ready, BucketedPositions.NONE, null);
+            this(first, last, seen, dead, ready, BucketedPositions.NONE, null, List.of());
         }
 
         /** All ready messages have priority 0. */
@@ -123,7 +136,12 @@ public interface LogListener {
         }
 
         public Recovered withSeen(long position) {
-            return new Recovered(first, last, position, dead, ready, buckets, table);
+            return new Recovered(first, last, position, dead, ready, buckets, table, states);
+        }
+
+        /** The position after all messages and state records. */
+        public long end() {
+            return 1 + (states.isEmpty() ? last : Math.max(last, states.get(states.size() - 1)));
         }
 
         /** How many messages are ready. */

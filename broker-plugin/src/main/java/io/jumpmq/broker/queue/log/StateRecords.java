@@ -1,0 +1,118 @@
+package io.jumpmq.broker.queue.log;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.StateFormat;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * A queue's own state, as entries of its log. Each record takes the next position, so it is written, replicated, copied
+ * and healed in order with the messages, and {@link MessageLog#whenSafe} covers it. Loads skip it.
+ *
+ * <p>While the cluster has a node that cannot read these records, none is written and state lives only in memory.
+ */
+public final class StateRecords {
+    private static final byte[] EMPTY = {};
+
+    /** A deletion may overtake an append, so these records stay until the one that replaces them is safe. */
+    private record Replaced(Collection<Long> positions, long by) {}
+
+    private final MessageLog log;
+    private final boolean isDurable;
+    private final LongSupplier newPosition;
+    private final BooleanSupplier mayWrite;
+
+    /** The slot number of each record in the log, by position. */
+    private final Map<Long, Byte> records = new TreeMap<>();
+
+    /** The last value of each slot, by its number. */
+    private final Map<Byte, byte[]> values = new HashMap<>(0);
+
+    private final ArrayDeque<Replaced> replaced = new ArrayDeque<>(0);
+
+    public StateRecords(MessageLog log, boolean isDurable, LongSupplier newPosition, BooleanSupplier mayWrite) {
+        this.log = log;
+        this.isDurable = isDurable;
+        this.newPosition = newPosition;
+        this.mayWrite = mayWrite;
+    }
+
+    /** The value that was saved or recovered last; empty if there is none. */
+    public byte[] get(StateSlot slot) {
+        return values.getOrDefault(slot.number, EMPTY);
+    }
+
+    /** Replaces a slot's value. The caller must not change the array afterwards. */
+    public void save(StateSlot slot, byte[] value) {
+        values.put(slot.number, value);
+        List<Long> earlier = records.entrySet().stream()
+                .filter(record -> record.getValue() == slot.number)
+                .map(Map.Entry::getKey)
+                .toList();
+        append(slot, value, isDurable, earlier);
+    }
+
+    /** Adds a record that replaces those at the given positions, and returns its own. */
+    public long append(StateSlot slot, byte[] value, boolean persistent, Collection<Long> replaces) {
+        long position = newPosition.getAsLong();
+        if (!mayWrite.getAsBoolean()) {
+            return position;
+        }
+        records.put(position, slot.number);
+        if (log.append(new Entry(StateFormat.wrap(slot.number, value), position), persistent) || !persistent) {
+            replaces.forEach(this::delete);
+        } else if (!replaces.isEmpty()) {
+            replaced.add(new Replaced(replaces, position));
+        }
+        return position;
+    }
+
+    public void delete(long position) {
+        if (records.remove(position) != null) {
+            log.delete(position);
+        }
+    }
+
+    /** Everything up to and including this position is safe. */
+    public void durable(long position) {
+        while (!replaced.isEmpty() && replaced.element().by <= position) {
+            replaced.remove().positions.forEach(this::delete);
+        }
+    }
+
+    /** The positions that a purge must spare. */
+    public Set<Long> positions() {
+        return records.keySet();
+    }
+
+    /** Takes a record that the log had when the queue started. They come in order. */
+    public void recovered(Stored record) {
+        byte slot = StateFormat.kindOf(record.message());
+        records.put(record.position(), slot);
+        values.put(slot, record.message().body());
+    }
+
+    /** The queue no longer owns the log. */
+    public void abandon() {
+        records.clear();
+    }
+
+    private static final class Entry extends QueueEntry {
+        Entry(Message state, long position) {
+            super(state, position, NEVER, 0);
+        }
+
+        @Override
+        public int bucket() {
+            return Stored.STATE;
+        }
+    }
+}
