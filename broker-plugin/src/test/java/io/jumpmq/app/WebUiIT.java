@@ -213,9 +213,9 @@ class WebUiIT {
         try (JumpMq broker =
                         JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
                 ElasticScene scene = new ElasticScene(broker, "orders", Map.of())) {
+            scene.publish(4_500, "<b>acme");
             scene.publish(
                     4, IntStream.range(0, 1_000).mapToObj(i -> "customer-" + i).toArray(String[]::new));
-            scene.publish(4_500, "<b>acme");
             for (int i = 0; i < 4; i++) {
                 scene.join("worker-" + i, 1);
             }

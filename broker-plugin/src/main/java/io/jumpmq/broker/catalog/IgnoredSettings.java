@@ -4,6 +4,7 @@ import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.value.FieldTable;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -28,6 +29,9 @@ public final class IgnoredSettings {
     /** Policy keys, and arguments without their prefix. */
     private static final Set<String> QUORUM_ONLY =
             Set.of(STRATEGY, GroupSize.POLICY_KEY, withoutPrefix(GroupSize.TARGET), PlacementTag.POLICY_KEY);
+
+    private static final Set<QueueOption> ELASTIC_OPTIONS =
+            EnumSet.of(QueueOption.BALANCE, QueueOption.ON_DELIVERY_LIMIT);
 
     private static final Set<String> QUEUE_ARGUMENTS = Stream.of(
                     QueueArguments.NAMES,
@@ -194,7 +198,7 @@ public final class IgnoredSettings {
                     : null;
         } else if (!queue.isElastic() && ElasticArguments.NAMES.contains(PREFIX + key)) {
             return ELASTIC_ONLY;
-        } else if (!queue.isElastic() && QueueOption.of(key) == QueueOption.ON_DELIVERY_LIMIT) {
+        } else if (!queue.isElastic() && ELASTIC_OPTIONS.contains(QueueOption.of(key))) {
             return ELASTIC_ONLY;
         } else if (!queue.isElastic() && !settings.quorum() && key.equals(Policy.DELIVERY_LIMIT)) {
             return "it applies only to quorum queues and elastic queues";

@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import io.jumpmq.broker.queue.settings.RetrySettings;
@@ -170,6 +171,9 @@ class EffectsTest {
         effects.put(
                 "x-member-ttl",
                 new Effect(5, ELASTIC, settings -> settings.elastic().ttlMillis(), 5L, ELASTIC_TEST));
+        effects.put(
+                "x-balance",
+                new Effect("free", ELASTIC, settings -> settings.elastic().balance(), Balance.FREE, ELASTIC_TEST));
         effects.put("x-delayed-retry-type", retry("all", RetrySettings::type, RetrySettings.Type.ALL));
         effects.put("x-delayed-retry-min", retry(5, RetrySettings::minMillis, 5L));
         effects.put("x-delayed-retry-max", retry(5, RetrySettings::maxMillis, 5L));

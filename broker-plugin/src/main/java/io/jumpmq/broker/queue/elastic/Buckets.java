@@ -136,9 +136,19 @@ final class Buckets {
         return isOpen && !isGated(position) && !line.isStopped() ? owner : null;
     }
 
-    /** The first of the member's and the pool's lines that are in memory; there must be one. */
+    /**
+     * The first of the member's and the pool's lines that are in memory; there must be one. Under a backlog, the member
+     * that releases a hot bucket is the only one with capacity. It skips that bucket now and then, because the bucket
+     * would otherwise stay with a slow member for ever.
+     */
     BucketLine nextFor(ElasticMember member) {
-        return line((pool.inMemory.firstPosition() < member.inMemory.firstPosition() ? pool : member).inMemory.first());
+        BucketHeap shared = pool.inMemory;
+        if (shared.firstPosition() >= member.inMemory.firstPosition()) {
+            return line(member.inMemory.first());
+        }
+        int first = shared.first();
+        boolean skips = member.repeats(first) && shared.size() > 1;
+        return line(skips ? shared.first(bucket -> bucket != first) : first);
     }
 
     /** How many members have ready messages. */

@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A member of an elastic queue: its consumers, and the buckets from which its active consumer may get a message. */
 final class ElasticMember implements QueueConsumer.Member {
+    private static final int MAX_STREAK = 16;
+
     final String id;
 
     /** By descending priority, then by age. The first is active; the others stand by. */
@@ -33,6 +35,10 @@ final class ElasticMember implements QueueConsumer.Member {
     /** The rank of its latest retry. */
     long retryRank = Long.MIN_VALUE;
 
+    // The bucket that the pool offered it last, and how often in a row.
+    private int offered;
+    private int streak;
+
     /** Whether it is among the members that {@link Buckets} has woken. */
     boolean isAwake;
 
@@ -49,6 +55,13 @@ final class ElasticMember implements QueueConsumer.Member {
 
     long lastRank() {
         return Math.max(inMemory.lastPosition(), pagedOut.lastPosition());
+    }
+
+    /** Counts an offer from the pool. Returns whether it ends a long streak of one bucket. */
+    boolean repeats(int bucket) {
+        streak = bucket == offered ? streak + 1 : 1;
+        offered = bucket;
+        return streak % MAX_STREAK == 0;
     }
 
     /** How many messages it is behind. As many as it has in flight do not count: these may only wait for their busy buckets. */
