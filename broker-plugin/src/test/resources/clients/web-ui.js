@@ -137,6 +137,37 @@ const scenarios = {
     await window.close();
   },
 
+  async ordered(browser) {
+    await declareRing('orders', {q1: 1, q2: 1});
+    await api('PUT', ['policies', '/', 'p'], {pattern: '^orders$', definition: {ordered: true, 'ordered-timeout': 0}});
+    const message = {properties: {}, routing_key: HOSTILE, payload: '', payload_encoding: 'string'};
+    await eventually(async () => {
+      for (let i = 0; i < 100; i++) await api('POST', ['exchanges', '/', 'orders', 'publish'], message);
+      assert.strictEqual((await api('GET', ['rings', '/', 'orders'])).hot_keys.length, 1);
+    });
+    const {destination} = await locate('orders', HOSTILE);
+    const window = await Window.open(browser);
+    const {page} = window;
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await window.visit('rings', '/', 'orders');
+
+    await page.getByLabel(`Weight of ${destination}`, {exact: true}).fill('0');
+    await page.getByText('carry about 100.0 % of the messages').waitFor();
+    await page.getByRole('table', {name: 'Hot keys that move'}).getByText(HOSTILE).waitFor();
+    await page.getByText(`pause until ${destination} has settled`).waitFor();
+    await page.screenshot({path: path.join(shots, 'ordered-preview.png')});
+    await page.getByRole('button', {name: 'Apply'}).click();
+    const waits = page.getByRole('table', {name: 'Waits between queues'});
+    await waits.getByRole('link', {name: destination}).waitFor();
+    await page.screenshot({path: path.join(shots, 'ordered-waits.png')});
+
+    await page.getByRole('button', {name: 'Release…'}).click();
+    await page.getByRole('button', {name: 'Release', exact: true}).click();
+    await waits.waitFor({state: 'detached'});
+    await window.close();
+  },
+
   async ring(browser) {
     const window = await Window.open(browser);
     const {page} = window;

@@ -61,13 +61,22 @@ final class NodeProcess {
 
     /** Starts it, and does not wait. */
     NodeProcess start(String... more) throws IOException {
+        return startWith(clusterOptions(more));
+    }
+
+    NodeProcess startAsRouter(NodeProcess member) throws IOException {
+        return launch(
+                ServerJar.command(javaOptions, "router"), clusterOptions("--join", "127.0.0.1:" + member.clusterPort));
+    }
+
+    private List<String> clusterOptions(String... more) {
         List<String> options = new ArrayList<>(List.of(
                 "--cluster-port",
                 Integer.toString(clusterPort),
                 "--cluster-secret-file",
                 folder.resolve("secret").toString()));
         options.addAll(List.of(more));
-        return startWith(options);
+        return options;
     }
 
     /** Starts it as a node that has no cluster. */
@@ -78,21 +87,22 @@ final class NodeProcess {
     /** Starts it with nothing about a cluster but what is said here. */
     NodeProcess startWith(List<String> options) throws IOException {
         List<String> command = ServerJar.command(javaOptions);
+        command.addAll(List.of("--data-dir", directory().toString(), "--set", "jumpmq.store.segment_size=4MiB"));
+        return launch(command, options);
+    }
+
+    private NodeProcess launch(List<String> command, List<String> options) throws IOException {
         command.addAll(List.of(
                 "--host",
                 host,
                 "--node-name",
                 name,
-                "--data-dir",
-                folder.resolve(name).toString(),
                 "--port",
                 Integer.toString(amqpPort),
                 "--management-port",
                 Integer.toString(httpPort),
                 "--prometheus-port",
-                "none",
-                "--set",
-                "jumpmq.store.segment_size=4MiB"));
+                "none"));
         command.addAll(options);
         Path log = folder.resolve(name + ".log");
         NodeLogs.add(log);

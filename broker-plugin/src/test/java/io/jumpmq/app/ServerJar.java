@@ -27,7 +27,11 @@ public final class ServerJar {
     private ServerJar() {}
 
     /** The command, up to the server's own options. */
-    public static synchronized List<String> command(List<String> javaOptions) throws IOException {
+    public static List<String> command(List<String> javaOptions) throws IOException {
+        return command(javaOptions, "server");
+    }
+
+    static synchronized List<String> command(List<String> javaOptions, String role) throws IOException {
         if (classes.isEmpty()) {
             try {
                 updateArchive();
@@ -47,7 +51,7 @@ public final class ServerJar {
                 "-Xlog:cds+dynamic=off",
                 classes));
         command.addAll(javaOptions);
-        command.addAll(List.of("-jar", JAR.toString(), "server"));
+        command.addAll(List.of("-jar", JAR.toString(), role));
         return command;
     }
 

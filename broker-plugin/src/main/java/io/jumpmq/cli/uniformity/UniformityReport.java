@@ -29,7 +29,7 @@ final class UniformityReport {
         for (Uniformity.Destination destination : result.destinations().subList(0, rows)) {
             text.append(RingReport.padded(destination.name(), width))
                     .append(format(
-                            "  %10d  %12.1f  %+6.2f%%  %s%n",
+                            "  %10d  %12.1f %+7.2f%%  %s%n",
                             destination.observed(),
                             destination.expected(),
                             100 * (destination.load() - 1),

@@ -32,6 +32,8 @@ export const POLICY = {
     ...CONSUMERS,
     ...ELASTIC,
     "target-group-size": ["number", "Quorum queues only: the number of replicas to grow to."],
+    ordered: ["boolean", "Consistent-hash exchanges only: weight changes keep each key in order."],
+    "ordered-timeout": ["number", "Ordered rings only: how long a wait may stall, in milliseconds; 0 means no limit."],
     "alternate-exchange": ["text", "Exchanges only: the exchange that receives unroutable messages."],
 };
 
