@@ -31,6 +31,7 @@ import io.jumpmq.broker.queue.log.LogReplay;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -483,7 +484,7 @@ public final class MessageQueue {
      */
     public void recover(LogListener.Recovered recovered, Runnable then) {
         publishFrom(recovered.end());
-        new LogReplay(storage.log(), () -> isClosed, storage.states()::recovered, this::stateLost)
+        new LogReplay(storage.log(), () -> isClosed, this::stateRecovered, this::stateLost)
                 .read(recovered.states(), () -> {
                     restore(recovered);
                     then.run();
@@ -493,6 +494,13 @@ public final class MessageQueue {
     /** The same, on a log that answers reads at once. */
     void recover(LogListener.Recovered recovered) {
         recover(recovered, () -> {});
+    }
+
+    private void stateRecovered(LogListener.Stored record) {
+        storage.states().recovered(record);
+        if (StateSlot.PAUSES.has(record)) {
+            retries.recovered(record);
+        }
     }
 
     private void stateLost(long position) {
@@ -507,6 +515,7 @@ public final class MessageQueue {
         if (recovered.table() != null) {
             feed.restoreTable(recovered.table());
         }
+        retries.restorePauses();
         deadLetters.recover(recovered.dead());
     }
 

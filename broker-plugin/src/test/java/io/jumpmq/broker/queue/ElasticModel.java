@@ -9,26 +9,31 @@ import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.hash.ElasticHash;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A naive elastic queue, with one list of ready messages for each key. It judges what the real one does by these invariants:
  *
  * <ol>
  *   <li>A bucket's unsettled deliveries have one holder, and never exceed the bucket prefetch.
- *   <li>Each delivery is the oldest ready message of its bucket.
+ *   <li>Each delivery is the oldest ready message of its bucket whose key is not parked.
  *   <li>With a bucket prefetch of 1 and no crash, a key's messages are acknowledged in order.
  *   <li>No member with capacity has a deliverable bucket, unless a load is in flight or memory is exhausted.
  *   <li>Each member owns its exact share, to within one bucket.
  *   <li>Without remembered members, a change moves the minimum. Named members that only leave and return get their buckets back.
  *   <li>A preview equals the change that follows it.
  *   <li>Nothing is lost, and the queue empties when consumers keep acknowledging.
+ *   <li>A key is parked exactly while it is delayed or paused, and pauses outlast a leader.
  * </ol>
  *
  * <p>With {@link Balance#LOAD}, 5 and 6 hold apart from the balancer's moves. With {@link Balance#FREE}, every member
@@ -41,6 +46,7 @@ final class ElasticModel {
         final long position;
         final long expiresAtMillis;
         boolean wasDelivered;
+        int failures;
 
         Item(int key, long position, long expiresAtMillis) {
             this.key = key;
@@ -71,13 +77,15 @@ final class ElasticModel {
     /** The members in their grace period, with the time at which they lost their last consumer. */
     private final Map<String, Long> disconnectedAt = new HashMap<>();
 
+    final RetryModel retries;
     ElasticSettings settings;
     boolean promisesOrder;
 
     /** Whether a new leader may have marked messages as redelivered that never were. */
     boolean hasRestarted;
 
-    ElasticModel(ElasticSettings settings, int keys) {
+    ElasticModel(ElasticSettings settings, RetryModel retries, int keys) {
+        this.retries = retries;
         this.settings = settings;
         this.promisesOrder = settings.bucketPrefetch() == 1;
         this.bucketOfKey = new int[keys];
@@ -115,6 +123,7 @@ final class ElasticModel {
         for (TreeMap<Long, Item> list : readyByKey) {
             Item item = list.remove(position);
             if (item != null) {
+                retries.left(item);
                 return item;
             }
         }
@@ -129,16 +138,26 @@ final class ElasticModel {
         return readyByKey.stream().mapToInt(TreeMap::size).sum();
     }
 
-    /** The lowest ready position of a bucket, or of all with -1. */
+    /** The lowest ready position of a bucket's keys that are not parked, or of all keys with -1. */
     long oldest(int bucket) {
         long oldest = Long.MAX_VALUE;
         for (int key = 0; key < bucketOfKey.length; key++) {
-            if ((bucket < 0 || bucketOfKey[key] == bucket)
+            if ((bucket < 0 || (bucketOfKey[key] == bucket && !retries.isParked(key)))
                     && !readyByKey.get(key).isEmpty()) {
                 oldest = Math.min(oldest, readyByKey.get(key).firstKey());
             }
         }
         return oldest;
+    }
+
+    /** A key's oldest ready or unsettled message; null if it has none. */
+    Item first(int key) {
+        return Stream.concat(
+                        readyByKey.get(key).values().stream(),
+                        unsettled.stream().filter(one -> !one.holdsBucketOnly()).map(Unsettled::item))
+                .filter(item -> item.key == key)
+                .min(Comparator.comparingLong(item -> item.position))
+                .orElse(null);
     }
 
     /** Whether a bucket's holder lets a consumer have the message at this position. A get is the consumer null. */
@@ -174,6 +193,7 @@ final class ElasticModel {
                 item.wasDelivered ? delivery.redelivered() : hasRestarted || !delivery.redelivered(),
                 "wrong redelivered flag",
                 delivery);
+        require(delivery.deliveryCount() == item.failures && !retries.mustDie(item), "wrong delivery count", delivery);
         item.wasDelivered = true;
         if (delivery.attempt() == 0) {
             acknowledged(item);
@@ -188,7 +208,7 @@ final class ElasticModel {
         unsettled.add(added);
     }
 
-    void settled(Unsettled one, Settlement how) {
+    void settled(Unsettled one, Settlement how, long nowMillis) {
         if (how == Settlement.DEFER) {
             return;
         }
@@ -199,6 +219,9 @@ final class ElasticModel {
             acknowledged(one.item);
         } else {
             addReady(one.item); // A rejected one leaves again as a dead letter.
+            if (how != Settlement.REJECT) {
+                retries.returned(one.item, how, nowMillis);
+            }
         }
     }
 
@@ -289,6 +312,24 @@ final class ElasticModel {
 
     boolean owns(Assignment assignment, QueueConsumer consumer, int bucket) {
         return settings.balance() == Balance.FREE || idOf(consumer).equals(assignment.ownerOf(bucket));
+    }
+
+    void checkParked(StuckFigures figures, long nowMillis) {
+        require(!retries.release(nowMillis), "9: a delay has outlasted its time", nowMillis);
+        require(
+                figures.parkedKeys()
+                        == IntStream.range(0, bucketOfKey.length)
+                                .filter(retries::isParked)
+                                .count(),
+                "9: wrong parked keys",
+                figures);
+        require(
+                figures.pausedKeys()
+                        == IntStream.range(0, bucketOfKey.length)
+                                .filter(retries::isPaused)
+                                .count(),
+                "9: wrong paused keys",
+                figures);
     }
 
     /** Checks what operators see. */

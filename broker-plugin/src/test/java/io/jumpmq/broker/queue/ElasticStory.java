@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import static io.jumpmq.broker.queue.ElasticModel.idOf;
 import static io.jumpmq.broker.queue.ElasticModel.require;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.queue.ElasticModel.Item;
 import io.jumpmq.broker.queue.ElasticModel.Unsettled;
@@ -11,6 +12,8 @@ import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
@@ -19,6 +22,7 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -30,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /** Random publishers, consumers, operators and leaders act on one elastic queue, and {@link ElasticModel} judges each step. */
 final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput {
@@ -38,6 +43,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private static final int STEPS = 1_000;
     private static final int MAX_CONSUMERS = 8;
     private static final int NAMES = 6;
+    private static final int MAX_DELAY_MILLIS = 700;
     private static final long NEVER = Long.MAX_VALUE;
 
     private final int keys = 1 + random.nextInt(40);
@@ -45,12 +51,20 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private final boolean isQuorum = random.nextBoolean();
     private final long maxLength = oneOf(5, 40, 1_000_000, 1_000_000);
     private final int expiringPercent = oneOf(0, 0, 10, 100);
+    private final int deliveryLimit = oneOf(0, 2, 1_000);
+    private final RetrySettings retry = new RetrySettings(
+            oneOf(List.of(RetrySettings.Type.values())),
+            oneOf(1, 100, 400),
+            MAX_DELAY_MILLIS,
+            RetrySettings.LINEAR,
+            random.nextBoolean());
     private final Rules rules = (isQuorum
                     ? Rules.plain().quorum()
                     : Rules.plain().durable())
             .deadLettering()
             .maxLength(maxLength)
-            .deliveryLimit(oneOf(2, 1_000));
+            .retry(retry)
+            .deliveryLimit(deliveryLimit);
     private final ElasticModel model = new ElasticModel(
             new ElasticSettings(
                     oneOf(16, 17, 32),
@@ -61,6 +75,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                     oneOf(0, 500, 3_600_000),
                     Map.of(),
                     oneOf(List.of(Balance.values()))),
+            new RetryModel(retry, deliveryLimit),
             keys);
     private final BucketLog log = new BucketLog();
     private final RecordingTarget target = new RecordingTarget(this::deadLetter);
@@ -106,6 +121,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     protected void run() {
         for (int step = 0; step < STEPS; step++) {
             step(random.nextInt(100));
+            if (percent(6)) {
+                operate(oneOf(List.of(KeyOperations.Action.values())), anyKey());
+            }
             if (step == STEPS / 2 && model.settings.balance() == Balance.LOAD) {
                 surge();
             }
@@ -177,6 +195,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         require(item != null, "a message died that was not ready", position);
         require(reason != DeathReason.EXPIRED || item.expiresAtMillis <= now, "expired early", position);
         require(reason != DeathReason.MAXLEN || isExcess, "dropped without need", position);
+        require(
+                reason != DeathReason.DELIVERY_LIMIT || model.retries.mustDie(item),
+                "below the delivery limit",
+                position);
         deadLetters.add(entry);
         counts.add(reason.text());
     }
@@ -221,7 +243,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         if (queue.nextDeadline()
                 <= now) { // Only a load can tell whether the oldest has expired, so the alarm fires at once.
             checkReceivers(snapshot().assignment());
-            queue.tick(now);
+            tick();
         }
         ElasticSnapshot snapshot = snapshot();
         Assignment before = assignment;
@@ -233,6 +255,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         }
         checkReceivers(assignment);
         require(queue.ready() == model.readyCount(), "8: wrong number of ready messages", queue.ready());
+        model.checkParked(queue.keys().figures(), now);
         require(queue.nextDeadline() > now, "a deadline has passed", queue.nextDeadline());
         if (log.answers.isEmpty() && hasMemory) {
             model.checkBusy(assignment);
@@ -253,14 +276,23 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         receivers.clear();
     }
 
+    private void tick() {
+        counts.add("due retries", model.retries.release(now) ? 1 : 0);
+        queue.tick(now);
+    }
+
     private ElasticSnapshot snapshot() {
         return queue.statistics().snapshot(now);
     }
 
     // Messages.
 
+    private int anyKey() {
+        return random.nextInt(percent(30) ? 1 : keys);
+    }
+
     private void publish() {
-        int key = random.nextInt(percent(30) ? 1 : keys);
+        int key = anyKey();
         Letter letter = Letter.of("x".repeat(1 + random.nextInt(20)))
                 .key(ElasticModel.keyName(key))
                 .priority(random.nextInt(10));
@@ -301,7 +333,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private List<Delivery> settleInModel(Settlement how, List<Unsettled> settled) {
-        settled.forEach(one -> model.settled(one, how));
+        settled.forEach(one -> model.settled(one, how, now));
         return settled.stream().map(Unsettled::delivery).toList();
     }
 
@@ -352,7 +384,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         long end = now + millis;
         while (queue.nextDeadline() <= end) {
             now = queue.nextDeadline();
-            queue.tick(now);
+            tick();
             afterCall("ticked at " + now);
         }
         now = end;
@@ -369,8 +401,32 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         keepBytes = oneOf(0, 400, 4_000, 40_000, Integer.MAX_VALUE);
         hasMemory = percent(80);
         log.maxMessages = oneOf(1, 3, Integer.MAX_VALUE);
-        queue.tick(now);
+        tick();
         afterCall("memory " + hasMemory + ", keeps " + keepBytes);
+    }
+
+    // Operators. The model goes first, because the queue delivers during the call.
+
+    private void operate(KeyOperations.Action action, int key) {
+        byte[] name = ElasticModel.keyName(key).getBytes(UTF_8);
+        KeyControl control = queue.keys();
+        List<Outcome> both = switch (action) {
+            case RETRY -> List.of(model.retries.retry(key), control.retry(name, now));
+            case PAUSE -> List.of(model.retries.pause(key), control.pause(name, now));
+            case RESUME -> List.of(model.retries.resume(key), control.resume(name, now));
+            case SKIP ->
+                List.of(model.first(key) == null ? Outcome.NO_MESSAGE : Outcome.DONE, skip(name, model.first(key)));
+        };
+        require(both.get(0) == both.get(1), "wrong outcome of " + action, both);
+        counts.add(action + " " + both.get(0));
+        afterCall(action + " of key " + key);
+    }
+
+    private Outcome skip(byte[] key, Item first) {
+        List<KeyControl.Found> found = new ArrayList<>();
+        queue.keys().find(key, first == null ? KeyOperations.ANY_POSITION : first.position, found::add);
+        settleInModel(Settlement.REJECT, heldBy(one -> one.item() == first));
+        return queue.keys().skip(found.get(0), now);
     }
 
     // Members.
@@ -526,13 +582,15 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         lastAcknowledged = null;
         model.hasRestarted = true;
         model.restartGracePeriods();
+        model.retries.restart();
+        counts.add("pauses across leaders", IntStream.range(0, keys).anyMatch(model.retries::isPaused) ? 1 : 0);
         assignment = log.table == null ? Assignment.empty(before.bucketCount()) : Assignment.decode(log.table);
         queue = new MessageQueue("q", queue.settings(), this, log, now);
         queue.update(queue.settings(), now);
         queue.recover(log.recovered(seen));
         queue.publishFrom(nextPosition);
         resume(isMove ? 100 : oneOf(0, 70, 100));
-        queue.tick(now);
+        tick();
         counts.add(isMove ? "moves" : "crashes");
         afterCall(isMove ? "moved" : "crashed");
         if (isMove) {
@@ -594,13 +652,14 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     /** With a consumer that acknowledges, the queue empties and keeps nothing. */
     private void drain() {
         hasMemory = true;
-        queue.tick(now);
+        tick();
         afterCall("memory is back");
         List.copyOf(model.consumers).forEach(this::leave);
         join(new QueueConsumer(
                 this,
                 new Subscription("last", false, false, 10, false, 0, MemberOptions.DEFAULT.withToken(++lastToken))));
-        passTime(model.settings.graceMillis());
+        IntStream.range(0, keys).forEach(key -> operate(KeyOperations.Action.RESUME, key));
+        passTime(model.settings.graceMillis() + MAX_DELAY_MILLIS);
         for (int left = 10 * STEPS;
                 model.readyCount() > 0 || !model.unsettled.isEmpty() || !log.answers.isEmpty();
                 left--) {
@@ -611,6 +670,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 settle(Settlement.ACK, List.of(model.unsettled.get(0)));
             }
         }
+        require(
+                queue.keys().figures().stuckKeys() == 0,
+                "keys are still stuck",
+                queue.keys().figures());
         require(log.kept.isEmpty(), "the log keeps messages", log.kept.keySet());
         require(
                 queue.statistics().footprint() == 0,

@@ -70,6 +70,11 @@ public interface Backlog {
 
     default void unpark(long keyId) {}
 
+    /** Whether {@link #recover} has just found this message. Only an elastic queue, which has pauses, can tell. */
+    default boolean hasRecovered(long keyId, long position) {
+        return false;
+    }
+
     /** Any thread. */
     default Parked parked() {
         return new Parked(0, 0, 0);

@@ -128,6 +128,11 @@ public final class BucketBacklog implements Backlog {
         buckets.unpark(keyId);
     }
 
+    @Override
+    public boolean hasRecovered(long keyId, long position) {
+        return buckets.lineOfKey(keyId).shared.pagedOut.after(position - 1) == position;
+    }
+
     private void move(KeyLine line, BucketEntry entry) {
         paging.park(line, entry);
     }

@@ -45,6 +45,11 @@ public final class StateRecords {
         this.mayWrite = mayWrite;
     }
 
+    /** Whether all nodes can read the records. */
+    public boolean isWritable() {
+        return mayWrite.getAsBoolean();
+    }
+
     /** The value that was saved or recovered last; empty if there is none. */
     public byte[] get(StateSlot slot) {
         return values.getOrDefault(slot.number, EMPTY);
@@ -63,7 +68,7 @@ public final class StateRecords {
     /** Adds a record that replaces those at the given positions, and returns its own. */
     public long append(StateSlot slot, byte[] value, boolean persistent, Collection<Long> replaces) {
         long position = newPosition.getAsLong();
-        if (!mayWrite.getAsBoolean()) {
+        if (!isWritable()) {
             return position;
         }
         records.put(position, slot.number);

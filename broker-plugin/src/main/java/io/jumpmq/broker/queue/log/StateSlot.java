@@ -1,11 +1,15 @@
 package io.jumpmq.broker.queue.log;
 
+import io.jumpmq.broker.message.StateFormat;
+import io.jumpmq.broker.queue.stored.LogListener;
+
 /** The kinds of state that a queue keeps in its {@link StateRecords}. */
 public enum StateSlot {
+    /** One record for each pause of a key. */
     PAUSES(1),
     BARRIERS(2),
     ASSIGNMENTS(3),
-    /** The ids in the deduplication window. Unlike the others, they take many records. */
+    /** The ids in the deduplication window. They take many records. */
     IDS(4);
 
     /** It is stored, so it must not change. */
@@ -13,5 +17,10 @@ public enum StateSlot {
 
     StateSlot(int number) {
         this.number = (byte) number;
+    }
+
+    /** Whether a state record belongs to this slot. */
+    public boolean has(LogListener.Stored record) {
+        return StateFormat.kindOf(record.message()) == number;
     }
 }

@@ -71,7 +71,7 @@ public final class KeyState {
                 key,
                 isPaused() ? StuckKey.State.PAUSED : failing,
                 position,
-                nowMillis - sinceMillis,
+                Math.max(0, nowMillis - sinceMillis),
                 acquiredCount,
                 isScheduled() && !isPaused() ? Math.max(0, dueMillis - nowMillis) : -1,
                 holder,

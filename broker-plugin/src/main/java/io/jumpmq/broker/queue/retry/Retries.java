@@ -9,9 +9,11 @@ import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
@@ -31,6 +33,7 @@ public final class Retries {
 
     private final Backlog ready;
     private final QueueStorage storage;
+    private final PauseRecords pauses;
 
     /** By id, the oldest first. */
     private final Map<Long, KeyState> stuck = new LinkedHashMap<>();
@@ -46,6 +49,7 @@ public final class Retries {
         this.settings = settings;
         this.ready = ready;
         this.storage = storage;
+        this.pauses = new PauseRecords(storage.states(), settings.durable());
     }
 
     /** Applies new settings. They shorten the delays that exceed the new maximum. */
@@ -187,7 +191,9 @@ public final class Retries {
 
     public Outcome pause(long id, byte[] key, long nowMillis) {
         KeyState known = stuck.get(id);
-        if ((known == null || !known.isParked()) && ready.parked().keys() >= KeyOperations.MAX_PARKED_KEYS) {
+        if (!storage.states().isWritable()) {
+            return Outcome.UPGRADE_INCOMPLETE;
+        } else if ((known == null || !known.isParked()) && ready.parked().keys() >= KeyOperations.MAX_PARKED_KEYS) {
             return Outcome.TOO_MANY_KEYS;
         }
         KeyState state = stateOf(id, key, nowMillis);
@@ -202,6 +208,28 @@ public final class Retries {
         }
         set(state, KeyState.NOT_DELAYED, false);
         return Outcome.DONE;
+    }
+
+    // The log.
+
+    /** Takes a state record of {@code StateSlot.PAUSES}. */
+    public void recovered(LogListener.Stored record) {
+        pauses.recovered(record);
+    }
+
+    /** Applies those records, once the backlog has recovered. A pause at the limit ends if its message is gone. */
+    public void restorePauses() {
+        for (PauseRecords.Pause pause : pauses.all()) {
+            KeyState state = stateOf(pause.id(), pause.key(), pause.sinceMillis());
+            if (pause.position() == KeyState.NO_MESSAGE) {
+                apply(state, state.dueMillis, true);
+            } else if (ready.hasRecovered(pause.id(), pause.position())) {
+                state.position = pause.position();
+                state.acquiredCount = pause.attempts();
+                apply(state, KeyState.AT_LIMIT, state.isPausedByOperator);
+            }
+        }
+        List.copyOf(stuck.values()).forEach(this::save);
     }
 
     // The table.
@@ -221,8 +249,13 @@ public final class Retries {
         set(state, dueMillis, state.isPausedByOperator);
     }
 
-    /** Every delay and pause begins and ends here. */
     private void set(KeyState state, long dueMillis, boolean isPausedByOperator) {
+        apply(state, dueMillis, isPausedByOperator);
+        save(state);
+    }
+
+    /** Every delay and pause begins and ends here. */
+    private void apply(KeyState state, long dueMillis, boolean isPausedByOperator) {
         boolean wasParked = state.isParked();
         boolean wasPaused = state.isPaused();
         scheduled.remove(state);
@@ -238,6 +271,11 @@ public final class Retries {
         } else if (wasParked && !state.isParked()) {
             ready.unpark(state.id);
         }
+    }
+
+    /** Stores its pauses, and drops a key that is no longer stuck. */
+    private void save(KeyState state) {
+        pauses.update(state);
         if (!state.isParked() && state.position == KeyState.NO_MESSAGE) {
             stuck.remove(state.id);
             footprint -= KEY_BYTES + state.key.length;

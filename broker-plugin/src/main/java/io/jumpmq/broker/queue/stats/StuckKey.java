@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param key at most its first {@value #MAX_KEY_BYTES} bytes, which identify it while it is listed
  * @param position of the message that fails or is unacknowledged; -1 for a paused key without one
- * @param ageMillis for how long this leader has known it to be stuck
+ * @param ageMillis for how long it has been stuck. Unless it is paused, a new leader starts at 0
  * @param attempts how many deliveries of that message have come back
  * @param nextAttemptInMillis -1 if none is scheduled
  * @param holder the member, or in a plain queue the consumer tag, that has the message now

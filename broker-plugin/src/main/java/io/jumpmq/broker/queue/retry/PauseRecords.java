@@ -1,0 +1,96 @@
+package io.jumpmq.broker.queue.retry;
+
+import io.jumpmq.broker.queue.log.StateRecords;
+import io.jumpmq.broker.queue.log.StateSlot;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Stores each pause as one state record, which is deleted when the pause ends. */
+final class PauseRecords {
+    /**
+     * A key's pause by an operator, or at the delivery limit.
+     *
+     * @param position of the message at the limit; {@link KeyState#NO_MESSAGE} for an operator's pause
+     */
+    @SuppressWarnings("ArrayRecordComponent") // The key is never changed, and pauses are not compared.
+    record Pause(long id, long position, long sinceMillis, int attempts, byte[] key) {
+        private static final int FIXED_BYTES = 3 * Long.BYTES + Integer.BYTES;
+
+        byte[] encode() {
+            return ByteBuffer.allocate(FIXED_BYTES + key.length)
+                    .putLong(id)
+                    .putLong(position)
+                    .putLong(sinceMillis)
+                    .putInt(attempts)
+                    .put(key)
+                    .array();
+        }
+
+        static Pause decode(byte[] bytes) {
+            ByteBuffer in = ByteBuffer.wrap(bytes);
+            return new Pause(
+                    in.getLong(),
+                    in.getLong(),
+                    in.getLong(),
+                    in.getInt(),
+                    Arrays.copyOfRange(bytes, FIXED_BYTES, bytes.length));
+        }
+    }
+
+    private record Saved(Pause pause, long recordPosition) {}
+
+    private final StateRecords records;
+    private final boolean isDurable;
+
+    // By the key's id. A key may have both.
+    private final Map<Long, Saved> byOperator = new HashMap<>();
+    private final Map<Long, Saved> atLimit = new HashMap<>();
+
+    PauseRecords(StateRecords records, boolean isDurable) {
+        this.records = records;
+        this.isDurable = isDurable;
+    }
+
+    /** Makes the log agree with a key's state. */
+    void update(KeyState state) {
+        update(byOperator, state, state.isPausedByOperator, KeyState.NO_MESSAGE);
+        update(atLimit, state, state.dueMillis == KeyState.AT_LIMIT, state.position);
+    }
+
+    private void update(Map<Long, Saved> saved, KeyState state, boolean isPaused, long position) {
+        Saved old = saved.get(state.id);
+        if (isPaused && (old == null || old.pause.position != position)) {
+            Pause pause = new Pause(state.id, position, state.sinceMillis, state.acquiredCount, state.key);
+            List<Long> replaced = old == null ? List.of() : List.of(old.recordPosition);
+            saved.put(
+                    state.id, new Saved(pause, records.append(StateSlot.PAUSES, pause.encode(), isDurable, replaced)));
+        } else if (!isPaused && old != null) {
+            saved.remove(state.id);
+            records.delete(old.recordPosition);
+        }
+    }
+
+    /** Takes a record that the log had when the queue started. They come in order. */
+    void recovered(LogListener.Stored record) {
+        Pause pause = Pause.decode(record.message().body());
+        Saved replaced = (pause.position == KeyState.NO_MESSAGE ? byOperator : atLimit)
+                .put(pause.id, new Saved(pause, record.position()));
+        if (replaced != null) {
+            records.delete(replaced.recordPosition);
+        }
+    }
+
+    /** All pauses, the oldest first. */
+    List<Pause> all() {
+        return Stream.concat(byOperator.values().stream(), atLimit.values().stream())
+                .map(Saved::pause)
+                .sorted(Comparator.comparingLong(Pause::sinceMillis))
+                .toList();
+    }
+}
