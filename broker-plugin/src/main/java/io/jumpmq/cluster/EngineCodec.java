@@ -1,7 +1,9 @@
 package io.jumpmq.cluster;
 
+import io.jumpmq.broker.catalog.codec.Codec;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Wire;
+import io.jumpmq.cluster.link.WireCodecs;
 import io.microraft.MembershipChangeMode;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.groupop.UpdateRaftGroupMembersOp;
@@ -21,42 +23,91 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
-/**
- * What the engine has to keep and to send, as bytes. Whoever reads anything else than what was written here throws an {@link
- * IllegalArgumentException} or an {@link IndexOutOfBoundsException}, and has taken no more memory than the bytes did.
- */
+/** The formats of the values that Raft stores and sends. Malformed input fails as described in {@link Wire}. */
 public final class EngineCodec implements RaftStoreSerializer {
     private static final int CHANGE_OF_MEMBERS = 1;
     private static final int ENTRY_OF_CATALOG = 2;
 
-    /** By their numbers. */
+    /** In the order of their codes. */
     private static final List<MembershipChangeMode> MODES = List.of(
             MembershipChangeMode.ADD_LEARNER,
             MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER,
             MembershipChangeMode.REMOVE_MEMBER);
 
-    /** All there may ever be: five with a vote, two that learn, and those on their way in and out. */
+    /** Far above the size of any cluster, including members that are joining or leaving. */
     private static final int MAX_MEMBERS = 100;
 
-    private static <T> Serializer<T> serializer(BiConsumer<ByteBuf, T> write, Function<ByteBuf, T> read) {
+    private static final Codec<RaftEndpoint> ENDPOINT =
+            WireCodecs.record(NodeId.class).map(Voter::new, Voter::node);
+
+    /** By the type of a property. Filled in order: a model's codec is derived from the entries before it. */
+    private static final Map<Class<?>, Codec<?>> FORMATS = new HashMap<>();
+
+    private static final Codec<RaftGroupMembersView> VIEW;
+    private static final Codec<UpdateRaftGroupMembersOp> CHANGE;
+    private static final Codec<LogEntry> ENTRY;
+    private static final Codec<SnapshotChunk> CHUNK;
+
+    static {
+        FORMATS.put(boolean.class, WireCodecs.BOOLEAN);
+        FORMATS.put(int.class, new Codec<Integer>(ByteBuf::writeInt, Wire::readCount));
+        FORMATS.put(long.class, WireCodecs.LONG.requiring(index -> index >= 0, "negative index"));
+        FORMATS.put(RaftEndpoint.class, ENDPOINT);
+        FORMATS.put(Collection.class, new Codec<>(EngineCodec::writeEndpoints, EngineCodec::readEndpoints));
+        FORMATS.put(
+                MembershipChangeMode.class,
+                new Codec<Integer>(ByteBuf::writeByte, in -> (int) in.readUnsignedByte())
+                        .requiring(code -> code < MODES.size(), "unknown membership change")
+                        .map(MODES::get, MODES::indexOf));
+        VIEW = model(DefaultRaftGroupMembersViewOrBuilder::new, "LogIndex Members VotingMembers", Map.of());
+        FORMATS.put(RaftGroupMembersView.class, VIEW);
+        CHANGE = model(DefaultUpdateRaftGroupMembersOpOrBuilder::new, "Mode Endpoint Members VotingMembers", Map.of());
+        ENTRY = model(
+                DefaultLogEntryOrBuilder::new,
+                "Index Term Operation",
+                Map.of(Object.class, new Codec<>(EngineCodec::writeOperation, EngineCodec::readOperation)));
+        FORMATS.put(List.class, WireCodecs.listOf(ENTRY));
+        Codec<SnapshotChunk> anyChunk = model(
+                DefaultSnapshotChunkOrBuilder::new,
+                "Index Term SnapshotChunkIndex SnapshotChunkCount GroupMembersView Operation",
+                Map.of(Object.class, WireCodecs.BYTES));
+        CHUNK = anyChunk.requiring(
+                chunk -> chunk.getSnapshotChunkIndex() < chunk.getSnapshotChunkCount(),
+                "snapshot chunk number out of range");
+        FORMATS.put(SnapshotChunk.class, CHUNK.nullable());
+    }
+
+    static Codec<?> format(Class<?> type) {
+        return Objects.requireNonNull(FORMATS.get(type), () -> "no wire format for " + type);
+    }
+
+    private static <T> Codec<T> model(Supplier<T> builders, String properties, Map<Class<?>, Codec<?>> overrides) {
+        ModelCodec<T> model = new ModelCodec<>(
+                builders, properties, type -> overrides.containsKey(type) ? overrides.get(type) : format(type));
+        return new Codec<>(model::write, in -> model.read(in, Map.of()));
+    }
+
+    private static <T> Serializer<T> serializer(Codec<T> codec) {
         return new Serializer<>() {
             @Override
             public byte[] serialize(T element) {
                 ByteBuf out = Unpooled.buffer();
-                write.accept(out, element);
+                codec.write(out, element);
                 return ByteBufUtil.getBytes(out);
             }
 
             @Override
             public T deserialize(byte[] element) {
-                return whole(Unpooled.wrappedBuffer(element), read);
+                return whole(Unpooled.wrappedBuffer(element), codec::read);
             }
         };
     }
@@ -69,159 +120,65 @@ public final class EngineCodec implements RaftStoreSerializer {
 
     @Override
     public Serializer<RaftGroupMembersView> raftGroupMembersViewSerializer() {
-        return serializer(EngineCodec::write, EngineCodec::readMembersView);
+        return serializer(VIEW);
     }
 
     @Override
     public Serializer<RaftEndpoint> raftEndpointSerializer() {
-        return serializer(EngineCodec::write, EngineCodec::readEndpoint);
+        return serializer(ENDPOINT);
     }
 
     @Override
     public Serializer<LogEntry> logEntrySerializer() {
-        return serializer(EngineCodec::write, EngineCodec::readEntry);
+        return serializer(ENTRY);
     }
 
     @Override
     public Serializer<SnapshotChunk> snapshotChunkSerializer() {
-        return serializer(EngineCodec::write, EngineCodec::readChunk);
+        return serializer(CHUNK);
     }
 
     @Override
     public Serializer<RaftEndpointPersistentState> raftEndpointPersistentStateSerializer() {
-        return serializer(
-                (out, state) -> write(out.writeBoolean(state.isVoting()), state.getLocalEndpoint()),
-                in -> new DefaultRaftEndpointPersistentStateOrBuilder()
-                        .setVoting(in.readBoolean())
-                        .setLocalEndpoint(readEndpoint(in))
-                        .build());
+        return serializer(model(DefaultRaftEndpointPersistentStateOrBuilder::new, "Voting LocalEndpoint", Map.of()));
     }
 
     @Override
     public Serializer<RaftTermPersistentState> raftTermPersistentState() {
-        return serializer(
-                (out, state) -> {
-                    RaftEndpoint votedFor = state.getVotedFor();
-                    out.writeInt(state.getTerm()).writeBoolean(votedFor != null);
-                    if (votedFor != null) {
-                        write(out, votedFor);
-                    }
-                },
-                in -> new DefaultRaftTermPersistentStateOrBuilder()
-                        .setTerm(Wire.readCount(in))
-                        .setVotedFor(in.readBoolean() ? readEndpoint(in) : null)
-                        .build());
+        return serializer(model(
+                DefaultRaftTermPersistentStateOrBuilder::new,
+                "Term VotedFor",
+                Map.of(RaftEndpoint.class, ENDPOINT.nullable())));
     }
 
-    static void write(ByteBuf out, RaftEndpoint endpoint) {
-        Wire.writeUuid(out, Voter.node(endpoint).value());
-    }
-
-    static RaftEndpoint readEndpoint(ByteBuf in) {
-        return new Voter(NodeId.of(in.readLong(), in.readLong()));
-    }
-
-    /** An index or a sequence number. */
-    static long readIndex(ByteBuf in) {
-        long index = in.readLong();
-        Wire.require(index >= 0, "negative index");
-        return index;
-    }
-
-    static void write(ByteBuf out, Collection<RaftEndpoint> endpoints) {
+    private static void writeEndpoints(ByteBuf out, Collection<RaftEndpoint> endpoints) {
         out.writeByte(endpoints.size());
-        endpoints.forEach(endpoint -> write(out, endpoint));
+        endpoints.forEach(endpoint -> ENDPOINT.write(out, endpoint));
     }
 
-    static Set<RaftEndpoint> readEndpoints(ByteBuf in) {
+    private static Collection<RaftEndpoint> readEndpoints(ByteBuf in) {
         int count = in.readUnsignedByte();
         Wire.require(count <= MAX_MEMBERS, "too many members");
         Set<RaftEndpoint> endpoints = new LinkedHashSet<>();
         for (int i = 0; i < count; i++) {
-            endpoints.add(readEndpoint(in));
+            endpoints.add(ENDPOINT.read(in));
         }
         return endpoints;
     }
 
-    static void write(ByteBuf out, RaftGroupMembersView view) {
-        out.writeLong(view.getLogIndex());
-        write(out, view.getMembers());
-        write(out, view.getVotingMembers());
-    }
-
-    static RaftGroupMembersView readMembersView(ByteBuf in) {
-        return new DefaultRaftGroupMembersViewOrBuilder()
-                .setLogIndex(readIndex(in))
-                .setMembers(readEndpoints(in))
-                .setVotingMembers(readEndpoints(in))
-                .build();
-    }
-
-    static void write(ByteBuf out, LogEntry entry) {
-        out.writeLong(entry.getIndex()).writeInt(entry.getTerm());
-        if (entry.getOperation() instanceof UpdateRaftGroupMembersOp change) {
-            out.writeByte(CHANGE_OF_MEMBERS).writeByte(MODES.indexOf(change.getMode()));
-            write(out, change.getEndpoint());
-            write(out, change.getMembers());
-            write(out, change.getVotingMembers());
+    private static void writeOperation(ByteBuf out, Object operation) {
+        if (operation instanceof UpdateRaftGroupMembersOp change) {
+            CHANGE.write(out.writeByte(CHANGE_OF_MEMBERS), change);
         } else {
-            Wire.writeBytes(out.writeByte(ENTRY_OF_CATALOG), (byte[]) entry.getOperation());
+            Wire.writeBytes(out.writeByte(ENTRY_OF_CATALOG), (byte[]) operation);
         }
     }
 
-    static LogEntry readEntry(ByteBuf in) {
-        return new DefaultLogEntryOrBuilder()
-                .setIndex(readIndex(in))
-                .setTerm(Wire.readCount(in))
-                .setOperation(
-                        switch (in.readByte()) {
-                            case CHANGE_OF_MEMBERS -> readChangeOfMembers(in);
-                            case ENTRY_OF_CATALOG -> Wire.readBytes(in);
-                            default -> throw new IllegalArgumentException("unknown entry type");
-                        })
-                .build();
-    }
-
-    private static UpdateRaftGroupMembersOp readChangeOfMembers(ByteBuf in) {
-        int mode = in.readUnsignedByte();
-        Wire.require(mode < MODES.size(), "unknown membership change");
-        return new DefaultUpdateRaftGroupMembersOpOrBuilder()
-                .setMode(MODES.get(mode))
-                .setEndpoint(readEndpoint(in))
-                .setMembers(readEndpoints(in))
-                .setVotingMembers(readEndpoints(in))
-                .build();
-    }
-
-    static void write(ByteBuf out, SnapshotChunk chunk) {
-        out.writeLong(chunk.getIndex())
-                .writeInt(chunk.getTerm())
-                .writeInt(chunk.getSnapshotChunkIndex())
-                .writeInt(chunk.getSnapshotChunkCount());
-        write(out, chunk.getGroupMembersView());
-        Wire.writeBytes(out, (byte[]) chunk.getOperation());
-    }
-
-    static SnapshotChunk readChunk(ByteBuf in) {
-        long index = readIndex(in);
-        int term = Wire.readCount(in);
-        int number = Wire.readCount(in);
-        int count = Wire.readCount(in);
-        Wire.require(number < count, "snapshot chunk number out of range");
-        return new DefaultSnapshotChunkOrBuilder()
-                .setIndex(index)
-                .setTerm(term)
-                .setSnapshotChunkIndex(number)
-                .setSnapshotChunkCount(count)
-                .setGroupMembersView(readMembersView(in))
-                .setOperation(Wire.readBytes(in))
-                .build();
-    }
-
-    static void writeIfAny(ByteBuf out, @Nullable SnapshotChunk chunk) {
-        out.writeBoolean(chunk != null);
-        if (chunk != null) {
-            write(out, chunk);
-        }
+    private static Object readOperation(ByteBuf in) {
+        return switch (in.readByte()) {
+            case CHANGE_OF_MEMBERS -> CHANGE.read(in);
+            case ENTRY_OF_CATALOG -> Wire.readBytes(in);
+            default -> throw new IllegalArgumentException("unknown entry type");
+        };
     }
 }

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.catalog.codec.Codec;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.port.Resumed;
@@ -7,10 +8,12 @@ import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.cluster.link.Wire;
+import io.jumpmq.cluster.link.WireCodecs;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntSupplier;
@@ -25,6 +28,13 @@ final class ResumptionCodec {
     // The outcomes of a claim, beside those of Resumed.
     private static final int GRANTED = 1;
     private static final int BUCKET_ONLY = 2;
+
+    private static final Codec<Subscription> TERMS = new Codec<>(ResumptionCodec::write, ResumptionCodec::readTerms);
+    private static final Codec<Received> RECEIVED = WireCodecs.record(
+            Received.class,
+            Map.of(
+                    "origin", WireCodecs.record(Origin.class, Map.of("node", WireCodecs.omitted(NodeId.of(0, 0)))),
+                    "consumers", WireCodecs.listOf(WireCodecs.record(ReceivedConsumer.class, Map.of("terms", TERMS)))));
 
     /**
      * A resumption as it arrives.
@@ -46,40 +56,28 @@ final class ResumptionCodec {
     private ResumptionCodec() {}
 
     static void write(ByteBuf out, Resumption resumption, long lane, boolean outlivesLane, List<Long> numbers) {
-        Origin origin = resumption.origin();
-        out.writeLong(origin.id()).writeInt(origin.loop()).writeInt(origin.loops());
-        out.writeLong(lane).writeBoolean(outlivesLane).writeLong(resumption.resendFrom());
-        out.writeInt(numbers.size());
-        for (int i = 0; i < numbers.size(); i++) {
-            Resumption.Consumer consumer = resumption.consumers().get(i);
-            write(out.writeLong(numbers.get(i)), consumer.terms());
-            out.writeLong(consumer.servedEpoch()).writeLong(consumer.subscribedMillis());
-            out.writeLong(consumer.replaces());
+        List<ReceivedConsumer> consumers = new ArrayList<>();
+        for (Resumption.Consumer one : resumption.consumers()) {
+            long number = numbers.get(consumers.size());
+            consumers.add(new ReceivedConsumer(
+                    number, one.terms(), one.servedEpoch(), one.subscribedMillis(), one.replaces()));
         }
-        out.writeInt(resumption.claims().size());
-        for (Resumption.Claim claim : resumption.claims()) {
-            out.writeLong(claim.epoch())
-                    .writeLong(claim.position())
-                    .writeInt(claim.consumer())
-                    .writeInt(claim.bucket());
-        }
+        RECEIVED.write(
+                out,
+                new Received(
+                        resumption.origin(),
+                        lane,
+                        outlivesLane,
+                        resumption.resendFrom(),
+                        consumers,
+                        resumption.claims()));
     }
 
+    /** @param peer the origin's node, which is not sent */
     static Received read(ByteBuf in, NodeId peer) {
-        Origin origin = new Origin(in.readLong(), peer, in.readInt(), in.readInt());
-        long lane = in.readLong();
-        boolean outlivesLane = in.readBoolean();
-        long resendFrom = in.readLong();
-        List<ReceivedConsumer> consumers = new ArrayList<>();
-        for (int left = in.readInt(); left > 0; left--) {
-            consumers.add(
-                    new ReceivedConsumer(in.readLong(), readTerms(in), in.readLong(), in.readLong(), in.readLong()));
-        }
-        List<Resumption.Claim> claims = new ArrayList<>();
-        for (int left = in.readInt(); left > 0; left--) {
-            claims.add(new Resumption.Claim(in.readLong(), in.readLong(), in.readInt(), in.readInt()));
-        }
-        return new Received(origin, lane, outlivesLane, resendFrom, consumers, claims);
+        Received sent = RECEIVED.read(in);
+        Origin origin = new Origin(sent.origin.id(), peer, sent.origin.loop(), sent.origin.loops());
+        return new Received(origin, sent.lane, sent.outlivesLane, sent.resendFrom, sent.consumers, sent.claims);
     }
 
     static void write(ByteBuf out, Subscription terms) {

@@ -19,11 +19,11 @@ record LogEntry(long previous, long index, List<Change> changes) {
 
     byte[] encode() {
         ByteBuf out = Unpooled.buffer().writeLong(previous).writeLong(index);
-        UplinkCodec.writeChanges(out, changes);
+        UplinkCodec.CHANGES.write(out, changes);
         return ByteBufUtil.getBytes(out);
     }
 
     static LogEntry read(ByteBuf in) {
-        return new LogEntry(in.readLong(), in.readLong(), UplinkCodec.readChanges(in));
+        return new LogEntry(in.readLong(), in.readLong(), UplinkCodec.CHANGES.read(in));
     }
 }

@@ -138,7 +138,7 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
         ByteBuf content = Unpooled.buffer();
         try {
             Wire.writeString(content, batch.user());
-            UplinkCodec.writeCommands(
+            UplinkCodec.COMMANDS.write(
                     content.writeBoolean(batch.awaited()),
                     batch.commands().stream().map(current::toNode).toList());
         } catch (AmqpException e) {

@@ -86,7 +86,7 @@ public final class RouterHost implements Routers, AutoCloseable {
         if (request[0] == UplinkCodec.REPORTS) {
             Wire.writeList(out, reports(), Report::write);
         } else if (broker.catalog().cluster().allKnow(ClusterRecord.REPLICATION)) {
-            Wire.writeList(Wire.writeUuid(out, clusterId), cluster.members(), UplinkCodec::writeNode);
+            Wire.writeList(Wire.writeUuid(out, clusterId), cluster.members(), UplinkCodec.NODE::write);
         } else {
             return CompletableFuture.failedFuture(
                     new IOException("some nodes run an older release: finish their upgrade"));

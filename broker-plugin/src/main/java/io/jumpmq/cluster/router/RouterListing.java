@@ -37,12 +37,12 @@ final class RouterListing {
     /** @param isFresh whether the router has reported within the last seconds */
     record Report(Member router, long appliedIndex, boolean isFresh) {
         static void write(ByteBuf out, Report report) {
-            UplinkCodec.writeMember(out, report.router);
+            UplinkCodec.MEMBER.write(out, report.router);
             out.writeLong(report.appliedIndex).writeBoolean(report.isFresh);
         }
 
         static Report read(ByteBuf in) {
-            return new Report(UplinkCodec.readMember(in), in.readLong(), in.readBoolean());
+            return new Report(UplinkCodec.MEMBER.read(in), in.readLong(), in.readBoolean());
         }
 
         Report and(Report other) {

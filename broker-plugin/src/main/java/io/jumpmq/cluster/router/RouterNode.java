@@ -169,7 +169,7 @@ public final class RouterNode implements Routers, AutoCloseable {
                 .thenAccept(answer -> {
                     ByteBuf in = Unpooled.wrappedBuffer(answer);
                     UUID id = new UUID(in.readLong(), in.readLong());
-                    introduced = Wire.readList(in, UplinkCodec::readNode);
+                    introduced = Wire.readList(in, UplinkCodec.NODE::read);
                     clusterId = id;
                 });
     }

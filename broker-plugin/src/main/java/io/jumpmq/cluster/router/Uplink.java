@@ -151,14 +151,14 @@ final class Uplink {
         public void opened(Lane opened) {
             lane = opened;
             ByteBuf hello = Unpooled.buffer();
-            UplinkCodec.writeMember(hello, endpoint.gossip().self());
+            UplinkCodec.MEMBER.write(hello, endpoint.gossip().self());
             long sentMillis = loop.nowMillis();
             request(
                     UplinkCodec.HELLO,
                     hello,
                     in -> {
                         ConnectionLease lease = new ConnectionLease(opened.peer(), in.readLong());
-                        endpoint.learn(Wire.readList(in, UplinkCodec::readMember));
+                        endpoint.learn(Wire.readList(in, UplinkCodec.MEMBER::read));
                         return lease;
                     },
                     lease -> welcomed(lease, sentMillis),
@@ -193,7 +193,7 @@ final class Uplink {
                     UplinkCodec.SYNC,
                     Unpooled.EMPTY_BUFFER,
                     in -> {
-                        List<MemberState> states = Wire.readList(in, UplinkCodec::readNode);
+                        List<MemberState> states = Wire.readList(in, UplinkCodec.NODE::read);
                         load.countOthers(UplinkCodec.readLoads(in));
                         return states;
                     },

@@ -5,13 +5,15 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.StaleEpochException;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.broker.catalog.codec.Codec;
 import io.jumpmq.broker.catalog.codec.CommandCodec;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.LoadCodec;
+import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.cluster.link.Wire;
-import io.jumpmq.gossip.Address;
+import io.jumpmq.cluster.link.WireCodecs;
 import io.jumpmq.gossip.Member;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.LimitException;
@@ -22,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +59,12 @@ final class UplinkCodec {
     /** Answered without content: the router only wants the entries that it lacks. */
     static final byte CATCH_UP = 8;
 
+    static final Codec<List<Change>> CHANGES = catalogRecords(ChangeCodec::encode, ChangeCodec::decode);
+    static final Codec<List<Command>> COMMANDS = catalogRecords(CommandCodec::encode, CommandCodec::decode);
+    static final Codec<Member> MEMBER = WireCodecs.record(Member.class);
+    static final Codec<MemberState> NODE =
+            WireCodecs.record(MemberState.class, Map.of("incarnation", WireCodecs.omitted(null)));
+
     private static final byte COMMITTED = 1;
     private static final byte REFUSED = 2;
     private static final byte NO_QUORUM = 3;
@@ -67,20 +76,9 @@ final class UplinkCodec {
 
     private UplinkCodec() {}
 
-    static void writeChanges(ByteBuf out, List<Change> changes) {
-        Wire.writeList(out, changes, (to, change) -> Wire.writeBytes(to, ChangeCodec.encode(change)));
-    }
-
-    static List<Change> readChanges(ByteBuf in) {
-        return Wire.readList(in, from -> known(ChangeCodec.decode(ByteBuffer.wrap(Wire.readBytes(from)))));
-    }
-
-    static void writeCommands(ByteBuf out, List<Command> commands) {
-        Wire.writeList(out, commands, (to, command) -> Wire.writeBytes(to, CommandCodec.encode(command)));
-    }
-
-    static List<Command> readCommands(ByteBuf in) {
-        return Wire.readList(in, from -> known(CommandCodec.decode(ByteBuffer.wrap(Wire.readBytes(from)))));
+    private static <T> Codec<List<T>> catalogRecords(
+            Function<T, byte[]> encode, Function<ByteBuffer, @Nullable T> decode) {
+        return WireCodecs.listOf(WireCodecs.BYTES.map(bytes -> known(decode.apply(ByteBuffer.wrap(bytes))), encode));
     }
 
     private static <T> T known(@Nullable T decoded) {
@@ -93,7 +91,7 @@ final class UplinkCodec {
     static void writeOutcome(ByteBuf out, Outcome outcome) {
         AmqpException failure = outcome.failure();
         if (failure == null) {
-            writeChanges(out.writeByte(COMMITTED), outcome.changes());
+            CHANGES.write(out.writeByte(COMMITTED), outcome.changes());
         } else if (outcome instanceof Outcome.NoQuorum none) {
             Wire.writeString(out.writeByte(NO_QUORUM), none.why());
         } else if (outcome instanceof Outcome.Unknown unknown) {
@@ -111,7 +109,7 @@ final class UplinkCodec {
 
     static Outcome readOutcome(ByteBuf in) {
         return switch (in.readByte()) {
-            case COMMITTED -> new Outcome.Committed(readChanges(in));
+            case COMMITTED -> new Outcome.Committed(CHANGES.read(in));
             case NO_QUORUM -> new Outcome.NoQuorum(Wire.readString(in));
             case UNKNOWN -> new Outcome.Unknown(Wire.readString(in));
             case REFUSED -> readRefusal(in, AmqpException::new);
@@ -126,25 +124,6 @@ final class UplinkCodec {
                 in.readInt(), reason.apply(ReplyCode.valueOf(Wire.readString(in)), Wire.readString(in)));
     }
 
-    static void writeMember(ByteBuf out, Member member) {
-        out.writeLong(member.id()).writeLong(member.generation()).writeLong(member.incarnation());
-        Wire.writeString(out, member.state().name());
-        Wire.writeString(out, member.address().host());
-        Wire.writeString(out.writeInt(member.address().port()), member.region());
-        Wire.writeString(out, member.metadata());
-    }
-
-    static Member readMember(ByteBuf in) {
-        return new Member(
-                in.readLong(),
-                in.readLong(),
-                in.readLong(),
-                Member.State.valueOf(Wire.readString(in)),
-                new Address(Wire.readString(in), in.readInt()),
-                Wire.readString(in),
-                Wire.readString(in));
-    }
-
     static void writeLoads(ByteBuf out, Map<NodeId, Load> loads) {
         out.writeInt(loads.size());
         loads.forEach((node, load) -> LoadCodec.write(Wire.writeUuid(out, node.value()), load));
@@ -156,30 +135,5 @@ final class UplinkCodec {
             loads.put(NodeId.of(in.readLong(), in.readLong()), LoadCodec.read(in));
         }
         return loads;
-    }
-
-    static void writeNode(ByteBuf out, MemberState node) {
-        Wire.writeString(
-                Wire.writeUuid(out, node.member().id().value()), node.member().name());
-        Wire.writeString(out, node.member().host());
-        Wire.writeString(out.writeInt(node.member().port()), node.member().version());
-        Wire.writeString(out, node.role().name());
-        out.writeBoolean(node.isReachable()).writeLong(node.appliedIndex());
-        Wire.writeList(out, node.alarms(), Wire::writeString);
-    }
-
-    static MemberState readNode(ByteBuf in) {
-        return new MemberState(
-                new io.jumpmq.broker.cluster.Member(
-                        NodeId.of(in.readLong(), in.readLong()),
-                        Wire.readString(in),
-                        Wire.readString(in),
-                        in.readInt(),
-                        Wire.readString(in)),
-                MemberState.Role.valueOf(Wire.readString(in)),
-                in.readBoolean(),
-                null,
-                in.readLong(),
-                Wire.readList(in, Wire::readString));
     }
 }

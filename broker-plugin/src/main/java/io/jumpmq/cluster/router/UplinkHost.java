@@ -54,16 +54,16 @@ final class UplinkHost implements LaneHandler {
         sentIndex = kind == UplinkCodec.SYNC ? routerIndex : Math.max(sentIndex, routerIndex);
         switch (kind) {
             case UplinkCodec.HELLO -> {
-                router = UplinkCodec.readMember(in);
+                router = UplinkCodec.MEMBER.read(in);
                 host.endpoint().learn(List.of(router));
                 respond(
                         id,
                         out -> Wire.writeList(
-                                out.writeLong(lease), host.endpoint().gossip().members(), UplinkCodec::writeMember));
+                                out.writeLong(lease), host.endpoint().gossip().members(), UplinkCodec.MEMBER::write));
             }
             case UplinkCodec.SYNC ->
                 respond(id, out -> {
-                    Wire.writeList(out, host.cluster().members(), UplinkCodec::writeNode);
+                    Wire.writeList(out, host.cluster().members(), UplinkCodec.NODE::write);
                     UplinkCodec.writeLoads(out, host.loads());
                 });
             case UplinkCodec.CATCH_UP -> respond(id, out -> {});
@@ -73,7 +73,7 @@ final class UplinkHost implements LaneHandler {
                         kind == UplinkCodec.PROPOSE_EACH,
                         Wire.readString(in),
                         in.readBoolean(),
-                        UplinkCodec.readCommands(in));
+                        UplinkCodec.COMMANDS.read(in));
             case UplinkCodec.AWAIT_NODES ->
                 host.awaitNodes(behind -> respond(id, out -> Wire.writeList(out, behind, Wire::writeString)));
             default -> throw new IllegalArgumentException("unknown request " + kind + ": upgrade this node");

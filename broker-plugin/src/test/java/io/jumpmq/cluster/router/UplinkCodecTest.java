@@ -54,10 +54,10 @@ class UplinkCodecTest {
         WireSamples samples = new WireSamples();
         Stream.concat(Stream.of(committed), failures())
                 .forEach(one -> samples.add("outcome", one, UplinkCodec::writeOutcome, UplinkCodec::readOutcome));
-        samples.add("commands", commands, UplinkCodec::writeCommands, UplinkCodec::readCommands);
-        samples.add("member", member, UplinkCodec::writeMember, UplinkCodec::readMember);
+        samples.add("commands", commands, UplinkCodec.COMMANDS::write, UplinkCodec.COMMANDS::read);
+        samples.add("member", member, UplinkCodec.MEMBER::write, UplinkCodec.MEMBER::read);
         samples.add("loads", Map.of(id, load), UplinkCodec::writeLoads, UplinkCodec::readLoads);
-        samples.add("node", node, UplinkCodec::writeNode, UplinkCodec::readNode);
+        samples.add("node", node, UplinkCodec.NODE::write, UplinkCodec.NODE::read);
         samples.assertAsReleased("uplink.txt");
     }
 

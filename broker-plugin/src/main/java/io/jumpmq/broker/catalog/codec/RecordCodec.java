@@ -5,18 +5,20 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Derives a codec from a record's declaration: its components in order, each in the format that {@link FieldCodecs} has for its
  * type. The declaration is therefore the stored format, which {@code FrozenBytesTest} pins.
  */
-final class RecordCodec<R> {
+public final class RecordCodec<R> {
     private record Field(Method accessor, Codec<@Nullable Object> codec) {}
 
     private final List<Field> fields = new ArrayList<>();
@@ -32,17 +34,22 @@ final class RecordCodec<R> {
      * @param overrides by component name. Every nullable component needs one, since nullness is not visible at run time
      */
     static <R> Codec<R> of(Class<R> type, Map<String, Codec<?>> overrides) {
-        RecordCodec<R> codec = new RecordCodec<>(type, overrides);
+        return of(type, overrides, FieldCodecs::of);
+    }
+
+    /** As above, with the given format for each type of component in place of the catalog's. */
+    public static <R> Codec<R> of(Class<R> type, Map<String, Codec<?>> overrides, Function<Type, Codec<?>> formats) {
+        RecordCodec<R> codec = new RecordCodec<>(type, overrides, formats);
         return new Codec<>(codec::write, codec::read);
     }
 
     @SuppressWarnings("unchecked") // Each codec is chosen for its component's type.
-    private RecordCodec(Class<R> type, Map<String, Codec<?>> overrides) {
+    private RecordCodec(Class<R> type, Map<String, Codec<?>> overrides, Function<Type, Codec<?>> formats) {
         RecordComponent[] components = type.getRecordComponents();
         Map<String, Codec<?>> unused = new HashMap<>(overrides);
         for (RecordComponent component : components) {
             Codec<?> override = unused.remove(component.getName());
-            Codec<?> codec = override != null ? override : FieldCodecs.of(component.getGenericType());
+            Codec<?> codec = override != null ? override : formats.apply(component.getGenericType());
             Method accessor = component.getAccessor();
             accessor.setAccessible(true); // Otherwise each call checks its caller, which costs more than the call.
             fields.add(new Field(accessor, (Codec<@Nullable Object>) codec));
@@ -53,6 +60,7 @@ final class RecordCodec<R> {
         try {
             constructor = type.getDeclaredConstructor(
                     Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new));
+            constructor.setAccessible(true);
         } catch (NoSuchMethodException e) {
             throw unwrapped(e);
         }
@@ -81,10 +89,10 @@ final class RecordCodec<R> {
     }
 
     /** Only a constructor's own exception means damaged bytes. Anything else, such as a full heap, must remain an error. */
-    private static RuntimeException unwrapped(ReflectiveOperationException e) {
+    public static RuntimeException unwrapped(ReflectiveOperationException e) {
         if (e instanceof InvocationTargetException && e.getCause() instanceof RuntimeException refusal) {
             return refusal;
         }
-        throw e.getCause() instanceof Error error ? error : new LinkageError("cannot access a catalog record", e);
+        throw e.getCause() instanceof Error error ? error : new LinkageError("cannot access a record", e);
     }
 }
