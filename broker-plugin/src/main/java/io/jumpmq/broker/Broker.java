@@ -220,6 +220,11 @@ public final class Broker {
         }
 
         @Override
+        public void queueDrainsChanged(QueueRecord queue) {
+            queues.drainsChanged(queue);
+        }
+
+        @Override
         public void vhostDeleted(String vhost) {
             listeners.forEach(listener -> listener.vhostDeleted(vhost));
         }

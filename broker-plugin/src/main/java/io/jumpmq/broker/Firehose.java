@@ -98,7 +98,7 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
                         key.getBytes(UTF_8),
                         MessageProperties.ofHeaders(FieldTable.of(headers)),
                         about.payload());
-        Publisher publisher = new Publisher(broker.catalog(), broker.counters().drops(), vhost, from);
+        Publisher publisher = broker.routers().publisher(broker, vhost, from, () -> null);
         for (QueuePort queue : publisher.routeOrDrop(exchange, copy)) {
             if (broker.backpressure().congestionAt(queue) == null) {
                 queue.publish(from, copy);

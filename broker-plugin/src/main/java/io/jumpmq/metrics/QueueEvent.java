@@ -4,6 +4,14 @@ import io.jumpmq.ring.Assignment;
 
 /** What a queue reports for the log. */
 public sealed interface QueueEvent {
+    /**
+     * The queues that gained keys of an ordered ring no longer wait for the queue that lost them. One queue reports it.
+     *
+     * @param isUnreachable whether the losing queue did not answer, rather than settle nothing
+     */
+    record DrainTimedOut(String exchange, String queue, long timeoutMillis, boolean isUnreachable)
+            implements QueueEvent {}
+
     /** An elastic queue's members have joined or left, or their weights have changed. */
     record Reassigned(Assignment before, Assignment after) implements QueueEvent {}
 

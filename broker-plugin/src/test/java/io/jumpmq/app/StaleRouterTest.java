@@ -9,9 +9,6 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.Return;
-import io.jumpmq.broker.Broker;
-import io.jumpmq.cluster.queue.RouteVersion;
-import io.jumpmq.cluster.router.RouterNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -158,6 +155,22 @@ class StaleRouterTest extends RouterScenario {
     }
 
     @Test
+    void anOrderedRingHoldsARoutersMessageBehindAnOlderOneOfItsKey() throws Exception {
+        Channel direct = declare("ordered", "x-consistent-hash", Map.of("x-ordered", true));
+        direct.queueBind("ordered-old", "ordered", "1");
+        Channel stale = staleChannel();
+        stale.basicPublish("ordered", "key", null, new byte[1]);
+        stale.waitForConfirmsOrDie();
+        direct.queueUnbind("ordered-old", "ordered", "1");
+        direct.queueBind("ordered-new", "ordered", "1");
+        publish(stale, "ordered", "key");
+        assertHolds(direct, "ordered", 1, 1);
+        assertThat(direct.basicGet("ordered-new", true)).isNull();
+        assertThat(direct.basicGet("ordered-old", true)).isNotNull();
+        await().until(() -> direct.basicGet("ordered-new", true) != null);
+    }
+
+    @Test
     void messagesArriveOnceAndInOrderWhileBindingsKeepChanging() throws Exception {
         Channel direct = declare("churn", "fanout", null);
         direct.queueBind("churn-old", "churn", "");
@@ -192,6 +205,7 @@ class StaleRouterTest extends RouterScenario {
     @ParameterizedTest
     @ValueSource(strings = {"classic", "quorum"})
     void aStaleRouterPutsEachKeyOnItsNewQueueAndInOrder(String type) throws Exception {
+        channel(node).queueDeclare(type + "-other", true, false, false, Map.of("x-queue-type", type));
         declareRing(type, type);
         Channel channel = channel(router);
         Channel direct = channel(node);
@@ -200,10 +214,11 @@ class StaleRouterTest extends RouterScenario {
 
         for (int i = 0; i < 400; i++) {
             if (i == 200) {
-                Broker broker = router.running().node().broker();
-                RouteVersion version = ((RouterNode) broker.routers())
-                        .routeVersion(broker.loops().get(0));
-                await().until(() -> version.routedAt() == RouteVersion.STALE);
+                // It follows the refused messages on their lane, and waits neither for them nor for the catalog.
+                Channel other = channel.getConnection().createChannel();
+                other.confirmSelect();
+                other.basicPublish("", type + "-other", MessageProperties.PERSISTENT_BASIC, new byte[1]);
+                other.waitForConfirmsOrDie();
                 thaw.complete(null);
             }
             channel.basicPublish(

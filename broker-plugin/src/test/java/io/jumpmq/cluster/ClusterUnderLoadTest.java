@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.Routers;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
@@ -245,11 +246,8 @@ class ClusterUnderLoadTest {
     /** Where a node sends a key. */
     private static String queueOf(String key, ClusteredNode node) {
         VirtualHost vhost = node.broker().vhost();
-        Publisher publisher = new Publisher(
-                node.broker().broker().catalog(),
-                node.broker().broker().counters().drops(),
-                vhost,
-                node.broker().loops().get(0));
+        Publisher publisher = Routers.NONE.publisher(
+                node.broker().broker(), vhost, node.broker().loops().get(0), () -> null);
         Message message = new Message(
                 "ring", key.getBytes(UTF_8), BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
         return Publisher.names(publisher.route(vhost.requireExchange("ring"), message))

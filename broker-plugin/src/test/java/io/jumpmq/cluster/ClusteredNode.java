@@ -13,8 +13,7 @@ import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.SimulatedLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
-import io.jumpmq.cluster.queue.RouteVersion;
-import io.jumpmq.cluster.queue.RoutedLinks;
+import io.jumpmq.cluster.queue.OldRouterLinks;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;
@@ -47,7 +46,6 @@ final class ClusteredNode {
 
     private final NodeId id;
     private final int place;
-    private final Routes routes = new Routes();
     private final Simulation simulation;
     private final SimulatedLinks links;
     private final RingInvariants rings;
@@ -57,6 +55,7 @@ final class ClusteredNode {
     private final SimulatedRaftStore raftStore;
     private SimulatedDisks disks;
     private @Nullable Run run;
+    private boolean routesStale;
     private int loops = 1;
     private TransferLimits limits = TransferLimits.DEFAULT;
     private long segmentBytes = SimulatedStore.SEGMENT;
@@ -157,21 +156,7 @@ final class ClusteredNode {
 
     /** Has its publishes appear as those of a router whose routes are outdated. */
     void routeStale() {
-        routes.routedAt = RouteVersion.STALE;
-    }
-
-    private static final class Routes implements RouteVersion {
-        long routedAt = CURRENT;
-
-        @Override
-        public long routedAt() {
-            return routedAt;
-        }
-
-        @Override
-        public long round() {
-            return 0;
-        }
+        routesStale = true;
     }
 
     /** Shows the observer this node's catalog after each log entry. */
@@ -255,7 +240,7 @@ final class ClusteredNode {
                                 opened.incarnation(),
                                 eventLoops,
                                 List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE),
-                                new RoutedLinks(its, loop -> routes),
+                                new OldRouterLinks(its, () -> routesStale),
                                 limits));
                         return queues.get(0);
                     }));

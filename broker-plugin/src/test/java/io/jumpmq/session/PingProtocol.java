@@ -2,6 +2,7 @@ package io.jumpmq.session;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.jumpmq.broker.Routers;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
@@ -83,8 +84,7 @@ public final class PingProtocol implements Protocol {
                     queue.getBytes(US_ASCII),
                     PingFormat.ofClients(context.name()),
                     PingFormat.body(text.getBytes(US_ASCII)));
-            Publisher publisher = new Publisher(
-                    context.broker().catalog(), context.broker().counters().drops(), vhost, context.loop());
+            Publisher publisher = Routers.NONE.publisher(context.broker(), vhost, context.loop(), () -> null);
             QueuePort[] queues = publisher.route(vhost.requireExchange(VirtualHost.DEFAULT_EXCHANGE), message);
             publisher.send(message, queues);
             return queues.length;

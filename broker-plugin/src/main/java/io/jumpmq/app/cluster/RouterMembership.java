@@ -17,7 +17,6 @@ import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.cluster.link.LocalNode;
 import io.jumpmq.cluster.link.NettyLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
-import io.jumpmq.cluster.queue.RoutedLinks;
 import io.jumpmq.cluster.router.RouterNode;
 import io.jumpmq.transport.EventLoops;
 import java.io.IOException;
@@ -74,13 +73,8 @@ public final class RouterMembership implements Membership {
                 settings.tlsContext());
         Member self = new Member(incarnation.node(), name, settings.host(), links.listen(settings.listen()), version);
         router = new RouterNode(
-                sockets.wiring(self, settings.listen(), secret),
-                incarnation,
-                region,
-                loops.loops(),
-                links,
-                clock::nowMillis);
-        queues = new ClusterQueues(incarnation, loops.loops(), formats, new RoutedLinks(links, router::routeVersion));
+                sockets.wiring(self, settings.listen(), secret), incarnation, region, links, clock::nowMillis);
+        queues = new ClusterQueues(incarnation, loops.loops(), formats, links);
     }
 
     /** A node may connect before the constructor has returned. */

@@ -252,7 +252,10 @@ public final class VirtualHost {
         private final RouteBuffer<QueueRecord> queues = new RouteBuffer<>();
         private final boolean counts;
         private boolean mayRepeat;
-        private boolean isOrdered;
+
+        // The ordered rings that the last message passed, and what each chose: null if it is empty.
+        private final List<String> orderedRings = new ArrayList<>(0);
+        private final List<@Nullable Destination> chosen = new ArrayList<>(0);
 
         /** For a message's first routing, which rings count. */
         public Routing() {
@@ -280,7 +283,13 @@ public final class VirtualHost {
 
         /** Whether the last message passed an ordered ring. */
         public boolean isOrdered() {
-            return isOrdered;
+            return !orderedRings.isEmpty();
+        }
+
+        /** The name of an ordered ring that chose this queue for the last message, if one did. */
+        public @Nullable String orderedRingOf(QueueRecord queue) {
+            int index = chosen.indexOf(queue);
+            return index < 0 ? null : orderedRings.get(index);
         }
 
         /** Whether another message with the same key, to the same exchange, goes the same way. */
@@ -303,7 +312,10 @@ public final class VirtualHost {
         routing.found.clear();
         routing.queues.clear();
         routing.mayRepeat = true;
-        routing.isOrdered = false;
+        if (routing.isOrdered()) {
+            routing.orderedRings.clear();
+            routing.chosen.clear();
+        }
         RouteBuffer<Destination> found = routing.found;
         List<byte[]> more = copies(message);
         found.add(exchange);
@@ -319,7 +331,10 @@ public final class VirtualHost {
                     direct(visited, message, key, routing, false);
                 }
                 routing.mayRepeat &= visited.router().mayRepeat() && more.isEmpty();
-                routing.isOrdered |= visited.ordering() != null;
+                if (visited.ordering() != null) {
+                    routing.orderedRings.add(visited.name());
+                    routing.chosen.add(found.offers() == before ? null : found.lastOffered());
+                }
                 String alternate = visited.alternate();
                 if (found.offers() == before && alternate != null) {
                     ExchangeRecord other = exchanges.get(alternate);

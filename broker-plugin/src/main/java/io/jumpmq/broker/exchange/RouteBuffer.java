@@ -18,6 +18,7 @@ public final class RouteBuffer<D> implements Consumer<D> {
     private Object[] found = new Object[2];
     private int size;
     private int offers;
+    private @Nullable D lastOffered;
 
     /** Made when there are many for the first time: each channel has buffers, and most never need it. */
     private @Nullable Set<Object> seen;
@@ -25,6 +26,7 @@ public final class RouteBuffer<D> implements Consumer<D> {
     /** Adds a destination unless it is there. Returns whether it is new. */
     public boolean add(D destination) {
         offers++;
+        lastOffered = destination;
         if (size < LINEAR) {
             for (int i = 0; i < size; i++) {
                 if (found[i] == destination) {
@@ -57,6 +59,11 @@ public final class RouteBuffer<D> implements Consumer<D> {
     /** Changes with each that is added, new or not. */
     public int offers() {
         return offers;
+    }
+
+    /** The last one that was added, new or not. */
+    public @Nullable D lastOffered() {
+        return lastOffered;
     }
 
     public int size() {

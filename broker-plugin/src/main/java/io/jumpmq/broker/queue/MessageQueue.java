@@ -31,6 +31,7 @@ import io.jumpmq.broker.queue.log.LogReplay;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
@@ -46,6 +47,7 @@ import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.List;
@@ -171,6 +173,10 @@ public final class MessageQueue {
     /** No ready or unsettled message has a lower position, and no later one will. */
     public long oldestPosition() {
         return Math.min(nextPosition(), statistics.oldestPosition());
+    }
+
+    public Remainder remainder() {
+        return new Remainder(oldestPosition(), nextPosition(), (long) ready() + unacknowledged());
     }
 
     /** The lowest position of the messages that have left for good since the last call; else {@link Long#MAX_VALUE}. */
@@ -517,6 +523,10 @@ public final class MessageQueue {
         }
         retries.restorePauses();
         deadLetters.recover(recovered.dead());
+    }
+
+    public StateRecords states() {
+        return storage.states();
     }
 
     /** Everything up to and including this position is durable. */

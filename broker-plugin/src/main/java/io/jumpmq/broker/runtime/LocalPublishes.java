@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.metrics.DropReason;
 
@@ -21,6 +22,7 @@ final class LocalPublishes {
     private final MessageQueue core;
     private final QueueDeletion deletion;
     private final Stamps stamps;
+    private final RingGate gate;
     private final SafetyWaits safety;
 
     private boolean isConfirming = true;
@@ -37,6 +39,7 @@ final class LocalPublishes {
             MessageQueue core,
             QueueDeletion deletion,
             Stamps stamps,
+            RingGate gate,
             SafetyWaits safety) {
         this.context = context;
         this.queue = queue;
@@ -45,6 +48,7 @@ final class LocalPublishes {
         this.core = core;
         this.deletion = deletion;
         this.stamps = stamps;
+        this.gate = gate;
         this.safety = safety;
     }
 
@@ -67,11 +71,13 @@ final class LocalPublishes {
     private void publish(Publication publication) {
         if (!mailbox.isOpen()) {
             mailbox.run(() -> publish(publication), () -> turnAway(publication), publication.footprint());
-        } else if (isConfirming && deletion.isOpen()) {
+        } else if (!isConfirming || !deletion.isOpen()) {
+            turnAway(publication);
+        } else if (gate.refuses(publication.route())) {
+            refuseRoute(publication);
+        } else {
             core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
             mailbox.worked();
-        } else {
-            turnAway(publication);
         }
     }
 
@@ -83,8 +89,9 @@ final class LocalPublishes {
         } else if (history == null || (!isConfirming && publish.awaitsSafety()) || !deletion.isOpen()) {
             stamps.forget(publish.origin()); // If its next publish were taken, this one would count as consumed.
             turnAway(publication);
-        } else if (publish.isStale() && history.isNew(publish.number())) {
-            publication.answer(loop, PublishOutcome.STALE);
+        } else if ((gate.refuses(publication.route()) || publish.isStale()) && mayReroute(publish.number(), history)) {
+            history.refuseRoute(publish.number());
+            refuseRoute(publication);
         } else if (history.isNew(publish.number())) {
             enqueue(publish, history);
         } else if (history.wasTaken(publish.number())) {
@@ -94,6 +101,17 @@ final class LocalPublishes {
         } else {
             publication.answer(loop, PublishOutcome.REFUSED);
         }
+    }
+
+    /** Not a publish that a length limit may have refused: the queue may have taken a later one of its key. */
+    private boolean mayReroute(long number, Stamps.History history) {
+        return history.isNew(number)
+                || (!history.wasTaken(number) && core.settings().overflow() == QueueSettings.Overflow.DROP_HEAD);
+    }
+
+    /** Waits until the barrier is safe. A successor without it would take the next publish by the same route. */
+    private void refuseRoute(Publication publication) {
+        safety.add(() -> publication.answer(loop, PublishOutcome.STALE), () -> turnAway(publication));
     }
 
     private void enqueue(NumberedPublish publish, Stamps.History history) {

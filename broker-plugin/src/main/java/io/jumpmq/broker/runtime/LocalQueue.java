@@ -54,6 +54,7 @@ final class LocalQueue implements QueueLeader {
     private final QueueAlarm alarm;
     private final SafetyWaits safety;
     private final QueueRequests requests;
+    private final RingGate gate;
     private final LocalPublishes publishes;
     private final LocalConsumers consumers;
     private final PendingGets gets;
@@ -80,8 +81,9 @@ final class LocalQueue implements QueueLeader {
         this.alarm = new QueueAlarm(loop, mailbox, core);
         this.safety = new SafetyWaits(log);
         this.requests = new QueueRequests(loop, mailbox, deletion, safety);
+        this.gate = new RingGate(context, queue, loop, mailbox, core, safety);
         Stamps stamps = new Stamps();
-        this.publishes = new LocalPublishes(context, queue, loop, mailbox, core, deletion, stamps, safety);
+        this.publishes = new LocalPublishes(context, queue, loop, mailbox, core, deletion, stamps, gate, safety);
         this.consumers = new LocalConsumers(queue, loop, core, deletion);
         this.gets = new PendingGets(core, loop);
         this.capacity = new CapacityWaits(context, loop, core, log);
@@ -105,7 +107,10 @@ final class LocalQueue implements QueueLeader {
      * are messages to recover, a deadline to set, or an elastic queue's rates to measure.
      */
     void startAlone(Recovered recovered) {
-        if (Recovered.NOTHING.equals(recovered) && core.nextDeadline() == Long.MAX_VALUE && !queue.isElastic()) {
+        if (Recovered.NOTHING.equals(recovered)
+                && core.nextDeadline() == Long.MAX_VALUE
+                && !queue.isElastic()
+                && queue.epoch() == 0) {
             isStarted = true;
             resumptions.start(0);
             mailbox.openUnused();
@@ -128,6 +133,7 @@ final class LocalQueue implements QueueLeader {
     private void serve(long firstPosition) {
         if (!mailbox.isClosed()) {
             isStarted = true;
+            gate.start();
             resumptions.start(firstPosition);
             mailbox.release(Hold.START);
         }
@@ -463,8 +469,7 @@ final class LocalQueue implements QueueLeader {
     @Override
     public void remainder(Loop from, Receiver<QueueReply<Remainder>> answer) {
         requests.ask(from, answer, () -> {
-            Remainder left = new Remainder(
-                    core.oldestPosition(), core.nextPosition(), (long) core.ready() + core.unacknowledged());
+            Remainder left = core.remainder();
             requests.answerWhenSafe(from, answer, () -> left);
         });
     }
@@ -507,6 +512,16 @@ final class LocalQueue implements QueueLeader {
         if (queue.isElastic()) {
             loop.submit(statistics -> statistics.reviewConsumers(loop.nowMillis()), core.statistics());
         }
+    }
+
+    /** See {@link QueueRegistry#drainsChanged}. */
+    void drainsChanged(Loop from) {
+        mailbox.send(from, gate::follow);
+    }
+
+    @Override
+    public long messagesBefore(long epoch) {
+        return gate.messagesBefore(epoch);
     }
 
     /** Memory is short. Any thread. */

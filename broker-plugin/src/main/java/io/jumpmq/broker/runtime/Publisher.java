@@ -3,6 +3,10 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.fence.Fences;
+import io.jumpmq.broker.fence.Route;
+import io.jumpmq.broker.fence.RouteFence;
+import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
@@ -21,16 +25,24 @@ import org.jspecify.annotations.Nullable;
  * Brings messages to the queues of one virtual host: finds these, counts, hands over, and collects what they answer. Whoever
  * publishes has one: channels of all protocols, operators, queues for their dead letters. Belongs to one loop.
  */
-public class Publisher {
+public final class Publisher {
     /** Follows a publisher's messages until their queues have answered. */
     public interface Watcher {
         /** Called for each message. Returns what is to receive its outcome; null: this one is not followed. */
         Publication.@Nullable Settlement watch();
+
+        /** The footprint of the messages that wait for a new route has changed by this much. */
+        default void held(long bytes) {}
     }
 
     private static final QueuePort[] NO_QUEUES = {};
 
+    /** The {@link Publication#unconfirmed} of a message whose answer only a fence waits for: write-behind may take its time. */
+    private static final int UNAWAITED = 1 << 16;
+
     private final Catalog catalog;
+    private final RouteSource routes;
+    private final Publication.Settlement unawaited = this::countIfDropped;
     private final DropCounters drops;
     private final Watcher watcher;
     private final VirtualHost vhost;
@@ -44,18 +56,25 @@ public class Publisher {
     private long lastVersion = -1;
     private QueuePort[] lastQueues = {};
 
-    /** One that publishes from a loop. */
-    public Publisher(Catalog catalog, DropCounters drops, VirtualHost vhost, Loop loop) {
-        this(catalog, drops, vhost, loop, () -> null);
-    }
+    /** Null until a message needs a fence. */
+    private @Nullable Fences fences;
 
-    /** One whose messages are followed. */
-    public Publisher(Catalog catalog, DropCounters drops, VirtualHost vhost, Loop loop, Watcher watcher) {
+    /** The route of {@link #lastQueues}, once it has fences. */
+    private @Nullable Route lastRoute;
+
+    public Publisher(
+            Catalog catalog, RouteSource routes, DropCounters drops, VirtualHost vhost, Loop loop, Watcher watcher) {
         this.catalog = catalog;
+        this.routes = routes;
         this.drops = drops;
         this.watcher = watcher;
         this.vhost = vhost;
         this.loop = loop;
+        this.fences = routes.mayLag() ? newFences() : null;
+    }
+
+    private Fences newFences() {
+        return new Fences(() -> new RouteFence(loop, routes, this::routeNow, watcher::held));
     }
 
     /**
@@ -77,6 +96,7 @@ public class Publisher {
         lastVersion = version;
         lastKey = routing.mayRepeat() ? message.routingKey() : null;
         lastQueues = queues;
+        lastRoute = fences == null ? null : Route.of(version, routing);
         return queues;
     }
 
@@ -97,7 +117,10 @@ public class Publisher {
         return found(rerouting);
     }
 
-    private static QueuePort[] found(VirtualHost.Routing routing) {
+    private QueuePort[] found(VirtualHost.Routing routing) {
+        if (routing.isOrdered() && fences == null) {
+            fences = newFences();
+        }
         QueuePort[] queues = new QueuePort[routing.queues().size()];
         for (int i = 0; i < queues.length; i++) {
             queues[i] = routing.queues().get(i).port();
@@ -111,7 +134,9 @@ public class Publisher {
      * been behind.
      */
     public boolean mayKeepRoute(ExchangeRecord exchange, Message message, long routingVersion) {
-        if (routingVersion == catalog.routingVersion() || rerouteOrDrop(exchange, message).length == 0) {
+        if (routes.mayLag()) {
+            return false;
+        } else if (routingVersion == catalog.routingVersion() || rerouteOrDrop(exchange, message).length == 0) {
             return true;
         }
         return IntStream.range(0, rerouting.visited().size())
@@ -206,14 +231,20 @@ public class Publisher {
                 inFlight.queues);
     }
 
-    protected void handOver(Message message, QueuePort[] queues) {
+    private void handOver(Message message, QueuePort[] queues) {
+        if (fences != null
+                && sendFenced(fences, new Publication(message, 0, UNAWAITED, queues.length, loop, unawaited), queues)) {
+            return;
+        }
         for (QueuePort queue : queues) {
             queue.publish(loop, message);
         }
     }
 
-    protected void handOver(Publication publication, QueuePort[] queues) {
-        if (queues.length == 0) {
+    private void handOver(Publication publication, QueuePort[] queues) {
+        if (fences != null && sendFenced(fences, publication, queues)) {
+            return;
+        } else if (queues.length == 0) {
             publication.settle(PublishOutcome.UNROUTABLE, false);
         }
         for (QueuePort queue : queues) {
@@ -221,7 +252,28 @@ public class Publisher {
         }
     }
 
-    protected final QueuePort[] currentRoute(Message message) {
+    /** Returns false if the message needs no fence, and no earlier one to its exchange is in a fence. */
+    private boolean sendFenced(Fences all, Publication publication, QueuePort[] queues) {
+        Message message = publication.message();
+        Route route = queues == lastQueues && lastRoute != null ? lastRoute : routeNow(message);
+        boolean isFenced = route.isOrdered() || routes.mayLag() || !all.isIdle(message.exchange());
+        if (isFenced) {
+            all.of(message.exchange()).send(publication, route);
+        }
+        return isFenced;
+    }
+
+    private Route routeNow(Message message) {
+        long version = catalog.routingVersion();
+        ExchangeRecord exchange = vhost.exchange(message.exchange());
+        if (exchange == null) {
+            return Route.none(version);
+        }
+        vhost.routeOrDrop(exchange, message, rerouting);
+        return Route.of(version, rerouting);
+    }
+
+    private QueuePort[] currentRoute(Message message) {
         ExchangeRecord exchange = vhost.exchange(message.exchange());
         return exchange == null ? NO_QUEUES : rerouteOrDrop(exchange, message);
     }

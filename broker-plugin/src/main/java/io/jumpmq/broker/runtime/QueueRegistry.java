@@ -74,6 +74,14 @@ public final class QueueRegistry {
         newestQueue = Math.max(newestQueue, queue.site().id());
     }
 
+    /** A queue has a new epoch, or one drain less to wait for. */
+    public void drainsChanged(QueueRecord queue) {
+        LocalQueue leader = local.get(queue.site().id());
+        if (leader != null) {
+            leader.drainsChanged(context.commands().loop());
+        }
+    }
+
     /** A queue is gone. */
     public void deleted(QueueRecord queue) {
         placement.deleted(queue, this);

@@ -22,6 +22,9 @@ final class Stamps {
         private long highest;
         private long refused;
 
+        /** The last publish that was refused for its route. It stays new until a later one is taken. */
+        private long stale;
+
         /** The numbers that the log held at the origin's last resumption; kept only while a resend may need them. */
         private @Nullable Roaring64NavigableMap live;
 
@@ -51,9 +54,14 @@ final class Stamps {
 
         /** The stamp for a new publish. */
         Stamp next(long number) {
+            refused = Math.max(refused, Math.min(stale, number - 1));
             highest = number;
             live = null; // Resends come in order, so they are over.
             return new Stamp(origin.id(), number, refused);
+        }
+
+        void refuseRoute(long number) {
+            stale = Math.max(stale, number);
         }
 
         /** The last publish, or one before it, may not have been taken. */

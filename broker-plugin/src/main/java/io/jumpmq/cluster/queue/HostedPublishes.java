@@ -89,7 +89,7 @@ final class HostedPublishes {
         NumberedPublish publish = PublishCodec.read(in, origin, reader, loop, answers);
         count(id, leader, in.readerIndex() - start);
         // Only the leader knows whether an earlier attempt arrived; if so, a refusal would put a copy in another queue.
-        leader.publish(loop, routes.refuses(id, leader, publish.publication().message()) ? publish.asStale() : publish);
+        leader.publish(loop, routes.refuses(id, leader, publish.publication()) ? publish.asStale() : publish);
     }
 
     /** Reads an {@link Order#PUBLISH}, and returns the action that applies it. */
@@ -104,7 +104,7 @@ final class HostedPublishes {
             if (awaited == Awaited.NOT) {
                 queue.publish(loop, publication.message());
                 publication.settle(PublishOutcome.ACCEPTED, true);
-            } else if (routes.refuses(id, queue, publication.message())) {
+            } else if (routes.refuses(id, queue, publication)) {
                 publication.settle(PublishOutcome.STALE, false);
             } else {
                 queue.publish(loop, publication);

@@ -5,8 +5,12 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.RouteStamp;
 import io.netty.buffer.ByteBuf;
+import java.util.LinkedHashSet;
+import java.util.Set;
 
 /**
  * Refuses the publishes that a router has routed by outdated bindings. One serves each lane; on the lane of another node it
@@ -15,15 +19,19 @@ import io.netty.buffer.ByteBuf;
  * <p>Two catalogs route a message alike unless it passes an exchange that differs between them. If it does, the message is
  * still in the right place when this node routes it to the same queue and no other.
  *
- * <p>After one refusal it refuses all until the router begins a new {@linkplain RouteVersion#round round}. Otherwise a later
- * message of the same key could pass, if the ring changed back, or count the refused one as consumed.
+ * <p>After one refusal it refuses all publishes of that {@linkplain RouteStamp#round round}. Otherwise a later message
+ * of the same key could pass, if the ring changed back.
  */
 final class RouteCheck {
+    /** A round has ended long before so many later ones are refused. */
+    private static final int MAX_REFUSED_ROUNDS = 16_384;
+
     private final Broker broker;
     private final VirtualHost.Routing routing = VirtualHost.Routing.uncounted();
-    private long routedAt = RouteVersion.CURRENT;
-    private long round;
-    private boolean isRefusing;
+    private final Set<Long> refusedRounds = new LinkedHashSet<>();
+
+    /** A router of d75d6c42 stamps its lane, and not each publish. */
+    private RouteStamp ofLane = RouteStamp.NONE;
 
     RouteCheck(Broker broker) {
         this.broker = broker;
@@ -31,30 +39,35 @@ final class RouteCheck {
 
     /** Reads the extension {@link Numbers#ROUTED_AT}. */
     void read(ByteBuf in) {
-        routedAt = in.readLong();
-        long newRound = in.readLong();
-        isRefusing = routedAt == RouteVersion.STALE || (isRefusing && newRound == round);
-        round = newRound;
+        ofLane = new RouteStamp(RouteStamp.CURRENT, in.readLong(), in.readLong());
     }
 
     /** @param id of the queue's site */
-    boolean refuses(long id, QueuePort queue, Message message) {
-        isRefusing = isRefusing || (routedAt < broker.routers().routeIndex() && isStale(id, queue.name(), message));
-        return isRefusing;
+    boolean refuses(long id, QueuePort queue, Publication publication) {
+        RouteStamp stamp = publication.route().round() == RouteStamp.NO_ROUND ? ofLane : publication.route();
+        long routedAt = stamp.routedAt();
+        boolean isRefused = routedAt == RouteStamp.STALE
+                || (!refusedRounds.isEmpty() && refusedRounds.contains(stamp.round()))
+                || (routedAt < broker.routers().routeIndex()
+                        && isStale(id, queue.name(), publication.message(), routedAt));
+        if (isRefused && refusedRounds.add(stamp.round()) && refusedRounds.size() > MAX_REFUSED_ROUNDS) {
+            refusedRounds.remove(refusedRounds.iterator().next());
+        }
+        return isRefused;
     }
 
     /** A queue that is gone gives its own answer. */
-    private boolean isStale(long id, String name, Message message) {
+    private boolean isStale(long id, String name, Message message, long routedAt) {
         for (VirtualHost vhost : broker.catalog().vhosts()) {
             QueueRecord queue = vhost.queue(name);
             if (queue != null && queue.site().id() == id) {
-                return isStale(vhost, queue, message);
+                return isStale(vhost, queue, message, routedAt);
             }
         }
         return false;
     }
 
-    private boolean isStale(VirtualHost vhost, QueueRecord queue, Message message) {
+    private boolean isStale(VirtualHost vhost, QueueRecord queue, Message message, long routedAt) {
         ExchangeRecord exchange = vhost.exchange(message.exchange());
         if (exchange == null) {
             return true;

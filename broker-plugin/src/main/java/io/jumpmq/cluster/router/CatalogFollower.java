@@ -20,15 +20,14 @@ final class CatalogFollower {
      * How far the catalog has come.
      *
      * @param index 0 while it needs a snapshot
-     * @param routeChanges how many entries and snapshots have changed a route
-     * @param isChangingRoutes whether one is doing so now
+     * @param isChangingRoutes whether an entry or a snapshot that changes a route is partly applied
      */
-    record Progress(long index, long routeChanges, boolean isChangingRoutes) {}
+    record Progress(long index, boolean isChangingRoutes) {}
 
     private final CatalogLog.Machine machine;
     private final Consumer<LogEntry> applied;
     private UnaryOperator<Change> translation = UnaryOperator.identity();
-    private volatile Progress progress = new Progress(0, 0, false);
+    private volatile Progress progress = new Progress(0, false);
 
     /** @param applied receives each entry, and each snapshot as one whose previous index is 0 */
     CatalogFollower(CatalogLog.Machine machine, Consumer<LogEntry> applied) {
@@ -74,9 +73,7 @@ final class CatalogFollower {
     }
 
     private void apply(LogEntry entry, List<Change> changes) {
-        boolean changesRoutes = RouteChanges.areIn(changes);
-        long routeChanges = progress.routeChanges + (changesRoutes ? 1 : 0);
-        progress = new Progress(index(), routeChanges, changesRoutes);
+        progress = new Progress(index(), RouteChanges.areIn(changes));
         try {
             machine.apply(changes);
         } catch (InapplicableException e) {
@@ -84,10 +81,10 @@ final class CatalogFollower {
                     "Cannot apply log entry {} to this router's catalog; loading a snapshot. Please report this.",
                     entry.index(),
                     e);
-            progress = new Progress(0, routeChanges + 1, true);
+            progress = new Progress(0, true);
             return;
         }
-        progress = new Progress(entry.index(), routeChanges, false);
+        progress = new Progress(entry.index(), false);
         applied.accept(entry);
     }
 }

@@ -11,9 +11,9 @@ import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.cluster.RouterState;
+import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.Publisher;
@@ -21,7 +21,6 @@ import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.cluster.queue.ClusterQueues;
-import io.jumpmq.cluster.queue.RouteVersion;
 import io.jumpmq.gossip.Address;
 import io.jumpmq.gossip.EveryTopic;
 import io.netty.buffer.ByteBuf;
@@ -49,7 +48,7 @@ public final class RouterNode implements Routers, AutoCloseable {
     private final Rpc rpc;
     private final RouterCatalogLog log;
     private final RouterCluster cluster;
-    private final List<RouteFence> fences;
+    private final RouteSource routes;
     private volatile @Nullable UUID clusterId;
     private volatile List<MemberState> introduced = List.of();
     private volatile @Nullable Following following;
@@ -113,26 +112,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         }
     }
 
-    private final class FenceSource implements RouteFence.Source {
-        @Override
-        public CatalogFollower.Progress progress() {
-            return following().follower.progress();
-        }
-
-        @Override
-        public void catchUp(Loop from, Receiver<Boolean> done) {
-            from.send(loop, catalog -> catalog.catchUp(isDone -> loop.send(from, done, isDone)), log);
-        }
-    }
-
-    /** @param loops the broker's event loops */
-    public RouterNode(
-            RouterWiring wiring,
-            Incarnation incarnation,
-            String region,
-            List<Loop> loops,
-            Links links,
-            LongSupplier clock) {
+    public RouterNode(RouterWiring wiring, Incarnation incarnation, String region, Links links, LongSupplier clock) {
         this.wiring = wiring;
         this.incarnation = incarnation;
         this.region = region;
@@ -141,9 +121,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         this.rpc = new Rpc(links, loop);
         this.log = new RouterCatalogLog(loop, clock);
         this.cluster = new RouterCluster(wiring.self(), incarnation, this, log, links, rpc);
-        this.fences = loops.stream()
-                .map(each -> new RouteFence(each, new FenceSource()))
-                .toList();
+        this.routes = new RouterRoutes(loop, log, () -> following().follower.progress());
     }
 
     private Following following() {
@@ -249,26 +227,12 @@ public final class RouterNode implements Routers, AutoCloseable {
 
     @Override
     public Congestion congestion() {
-        if (log.isCutOff()) {
-            return Congestion.CUT_OFF;
-        }
-        for (int i = 0; i < fences.size(); i++) {
-            if (fences.get(i).isFull()) {
-                return Congestion.BUSY;
-            }
-        }
-        return Congestion.NONE;
+        return log.isCutOff() ? Congestion.CUT_OFF : Congestion.NONE;
     }
 
     @Override
     public Publisher publisher(Broker broker, VirtualHost vhost, Loop of, Publisher.Watcher watcher) {
-        return new RouterPublisher(
-                broker.catalog(), broker.counters().drops(), vhost, of, watcher, fences.get(of.index()));
-    }
-
-    /** What the lanes of a loop tell the nodes about its routes. */
-    public RouteVersion routeVersion(Loop of) {
-        return fences.get(of.index());
+        return new Publisher(broker.catalog(), routes, broker.counters().drops(), vhost, of, watcher);
     }
 
     /** Tells the other members that this router stops. Not on a loop. */

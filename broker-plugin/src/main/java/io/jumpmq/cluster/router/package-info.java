@@ -7,7 +7,7 @@
  *   <tr><td>assembly<td>{@code RouterHost}<td>{@code RouterNode}
  *   <tr><td>the catalog's changes<td>{@code CatalogFeed}<td>{@code CatalogFollower}
  *   <tr><td>commands, snapshots and progress<td>{@code UplinkHost}<td>{@code Uplink}, {@code RouterCatalogLog}
- *   <tr><td>publishes by an old route<td>{@code cluster.queue.RouteCheck}<td>{@code RouteFence}
+ *   <tr><td>publishes by an old route<td>{@code cluster.queue.RouteCheck}<td>{@code broker.fence.RouteFence}
  * </table>
  *
  * <p>Both run a {@code GossipEndpoint}. Everything belongs to the catalog's loop unless it says otherwise.

@@ -32,6 +32,15 @@ public final class QueueEventLog {
                     crowded.source());
         } else if (event instanceof QueueEvent.ConsumerWarning warning) {
             ELASTIC.warn("{}: {}", queue, warning.text());
+        } else if (event instanceof QueueEvent.DrainTimedOut drain) {
+            SERVER.warn(
+                    "{}: ordered exchange '{}' no longer waits for queue '{}', which {} for {} ms (x-ordered-timeout);"
+                            + " the keys that moved may be processed out of order",
+                    queue,
+                    drain.exchange(),
+                    drain.queue(),
+                    drain.isUnreachable() ? "was unreachable" : "settled no older message",
+                    drain.timeoutMillis());
         } else if (event instanceof QueueEvent.Retrying retrying) {
             SERVER.warn(
                     "{}: queue '{}' is full or down, so its due messages wait and are retried every second",

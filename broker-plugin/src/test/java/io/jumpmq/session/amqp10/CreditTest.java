@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp10;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.Routers;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
@@ -89,8 +90,7 @@ class CreditTest {
             }
             node.settle();
             hear();
-            publisher = new Publisher(
-                    node.broker().catalog(), node.broker().counters().drops(), node.vhost(), loop());
+            publisher = Routers.NONE.publisher(node.broker(), node.vhost(), loop(), () -> null);
         }
 
         Loop loop() {

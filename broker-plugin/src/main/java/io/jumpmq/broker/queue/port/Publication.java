@@ -110,6 +110,11 @@ public final class Publication implements Sized {
         return this;
     }
 
+    /** Whether it was made for at least one queue that has not answered. */
+    public boolean hasQueues() {
+        return open > 0;
+    }
+
     /** Whether at least one queue has accepted the message. */
     public boolean isInSomeQueue() {
         return isInSomeQueue;

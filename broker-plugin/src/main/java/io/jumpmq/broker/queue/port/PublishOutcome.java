@@ -16,7 +16,7 @@ public enum PublishOutcome {
     /** A queue cannot be reached, and does not have the message. */
     UNREACHABLE,
 
-    /** A router sent it by a route that has changed since; the queue does not have it. The router sends it again. */
+    /** Its route has changed since it was sent, and the queue does not have it. Its fence sends it again. */
     STALE,
     /** The link to a queue was lost before it answered: nobody can tell whether it has the message. */
     UNKNOWN;

@@ -35,6 +35,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** Any thread. */
     KeyOperations keys();
 
+    /** At most how many unsettled messages precede the barrier of a drain's epoch. Any thread; a moment old. */
+    long messagesBefore(long epoch);
+
     /** Runs an action once all loops of all live nodes have {@linkplain #resume resumed}; not after {@link #resign}. */
     void whenResumed(Runnable action);
 

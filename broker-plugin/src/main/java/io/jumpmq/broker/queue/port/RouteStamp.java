@@ -14,6 +14,9 @@ public record RouteStamp(long epoch, long routedAt, long round) {
     /** An earlier publish of the round was refused. This one must not overtake it after a failover. */
     public static final long STALE = -1;
 
+    /** The round of a node's publishes. */
+    public static final long NO_ROUND = 0;
+
     /** Of a publish that cannot be routed again. */
-    public static final RouteStamp NONE = new RouteStamp(CURRENT, CURRENT, 0);
+    public static final RouteStamp NONE = new RouteStamp(CURRENT, CURRENT, NO_ROUND);
 }

@@ -3,6 +3,7 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.port.RouteStamp;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.LaneHandler;
@@ -10,13 +11,10 @@ import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.Links.Service;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import java.util.function.Function;
+import java.util.function.BooleanSupplier;
 
-/**
- * A router's links to queues. Before each batch, a lane tells the node's {@link RouteCheck} by which catalog the publishes
- * in flight were routed, if that has changed.
- */
-public record RoutedLinks(Links links, Function<Loop, RouteVersion> versions) implements Links {
+/** Links whose publishes, once {@code isStale}, appear as those of a router of d75d6c42 with outdated routes. */
+public record OldRouterLinks(Links links, BooleanSupplier isStale) implements Links {
     @Override
     public void serve(Service service, LaneAcceptor acceptor) {
         links.serve(service, acceptor);
@@ -24,7 +22,7 @@ public record RoutedLinks(Links links, Function<Loop, RouteVersion> versions) im
 
     @Override
     public void open(NodeId peer, Service service, int there, Loop loop, LaneHandler handler) {
-        links.open(peer, service, there, loop, new Handler(handler, versions.apply(loop)));
+        links.open(peer, service, there, loop, new Handler(handler, isStale));
     }
 
     @Override
@@ -37,7 +35,7 @@ public record RoutedLinks(Links links, Function<Loop, RouteVersion> versions) im
         return links.ignored();
     }
 
-    private record Handler(LaneHandler handler, RouteVersion version) implements LaneHandler {
+    private record Handler(LaneHandler handler, BooleanSupplier isStale) implements LaneHandler {
         @Override
         public void expected() {
             handler.expected();
@@ -45,7 +43,7 @@ public record RoutedLinks(Links links, Function<Loop, RouteVersion> versions) im
 
         @Override
         public void opened(Lane lane) {
-            handler.opened(new RoutedLane(lane, version));
+            handler.opened(new RoutedLane(lane, isStale));
         }
 
         @Override
@@ -69,23 +67,11 @@ public record RoutedLinks(Links links, Function<Loop, RouteVersion> versions) im
         }
     }
 
-    private static final class RoutedLane implements Lane {
-        private final Lane lane;
-        private final RouteVersion version;
-        private long routedAt = RouteVersion.CURRENT;
-        private long round;
-
-        RoutedLane(Lane lane, RouteVersion version) {
-            this.lane = lane;
-            this.version = version;
-        }
-
+    private record RoutedLane(Lane lane, BooleanSupplier isStale) implements Lane {
         @Override
         public void send(ByteBuf message) {
-            if (version.routedAt() != routedAt || version.round() != round) {
-                routedAt = version.routedAt();
-                round = version.round();
-                lane.extend(Numbers.ROUTED_AT, Unpooled.copyLong(routedAt, round));
+            if (isStale.getAsBoolean()) {
+                lane.extend(Numbers.ROUTED_AT, Unpooled.copyLong(RouteStamp.STALE, 0));
             }
             lane.send(message);
         }

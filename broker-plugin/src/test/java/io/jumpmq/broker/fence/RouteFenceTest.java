@@ -1,4 +1,4 @@
-package io.jumpmq.cluster.router;
+package io.jumpmq.broker.fence;
 
 import static io.jumpmq.broker.queue.port.PublishOutcome.ACCEPTED;
 import static io.jumpmq.broker.queue.port.PublishOutcome.STALE;
@@ -12,19 +12,19 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
-import io.jumpmq.cluster.queue.RouteVersion;
-import io.jumpmq.cluster.router.CatalogFollower.Progress;
+import io.jumpmq.broker.queue.port.RouteStamp;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Queues that answer when the test tells them to, on a loop with a clock that it moves. */
-class RouteFenceTest implements LoopThread, RouteFence.Source {
+class RouteFenceTest implements LoopThread, RouteSource {
     private final List<Runnable> timers = new ArrayList<>();
     private final Loop loop = new Loop(0, this);
     private final List<String> sent = new ArrayList<>();
@@ -33,18 +33,60 @@ class RouteFenceTest implements LoopThread, RouteFence.Source {
     private final QueuePort a = queue("a");
     private final QueuePort b = queue("b");
     private final QueuePort c = queue("c");
-    private Progress progress = new Progress(10, 0, false);
+    private long index = 10;
+    private boolean isChanging;
+    private boolean hasStamps = true;
+    private long rounds;
+    private long heldBytes;
+
+    /** Of the first queue of the route, if an ordered ring chose it. */
+    private long epoch = RouteStamp.CURRENT;
+
     private QueuePort[] route = {a};
     private final List<Receiver<Boolean>> catchUps = new ArrayList<>();
-    private final RouteFence fence = new RouteFence(loop, this);
+    private final RouteFence fence = new RouteFence(loop, this, message -> currentRoute(), bytes -> heldBytes += bytes);
 
     @Override
-    public Progress progress() {
-        return progress;
+    public long version() {
+        return isChanging ? CHANGING : index;
     }
 
     @Override
-    public void catchUp(Loop from, Receiver<Boolean> done) {
+    public boolean mayLag() {
+        return true;
+    }
+
+    @Override
+    public boolean hasStamps() {
+        return hasStamps;
+    }
+
+    @Override
+    public long index() {
+        return index;
+    }
+
+    @Override
+    public long nextRound() {
+        return ++rounds;
+    }
+
+    private Route currentRoute() {
+        Route.Target[] targets = new Route.Target[route.length];
+        Arrays.setAll(
+                targets,
+                i -> i == 0 && epoch != RouteStamp.CURRENT
+                        ? new Route.Target(route[i], "ring", epoch)
+                        : new Route.Target(route[i], null, RouteStamp.CURRENT));
+        return new Route(index, true, targets);
+    }
+
+    private RouteStamp stamp(String label) {
+        return inFlight.get(label).route();
+    }
+
+    @Override
+    public void catchUp(Loop from, long outdated, Receiver<Boolean> done) {
         catchUps.add(done);
     }
 
@@ -91,7 +133,7 @@ class RouteFenceTest implements LoopThread, RouteFence.Source {
                 "ring", Integer.toString(number).getBytes(UTF_8), MessageProperties.NONE, new byte[bytes]);
         Publication publication = new Publication(
                 message, number, route.length, loop, (done, outcome) -> confirms.add(number + " " + outcome));
-        loop.run(() -> fence.send(publication, route, again -> route));
+        loop.run(() -> fence.send(publication, currentRoute()));
     }
 
     private void answer(String label, PublishOutcome outcome) {
@@ -106,7 +148,7 @@ class RouteFenceTest implements LoopThread, RouteFence.Source {
 
     private void changeRoute(QueuePort... newRoute) {
         route = newRoute;
-        progress = new Progress(progress.index() + 1, progress.routeChanges() + 1, false);
+        index++;
     }
 
     @Test
@@ -115,7 +157,7 @@ class RouteFenceTest implements LoopThread, RouteFence.Source {
         changeRoute(b);
         publish(2, 0);
         assertThat(sent).containsExactly("1a");
-        assertThat(fence.routedAt()).isEqualTo(10);
+        assertThat(stamp("1a").routedAt()).isEqualTo(10);
 
         answer("1a", STALE);
         endCatchUp(true);
@@ -131,18 +173,18 @@ class RouteFenceTest implements LoopThread, RouteFence.Source {
         publish(2, 0);
 
         assertThat(sent).containsExactly("1a", "2a");
-        assertThat(fence.routedAt()).isEqualTo(11);
+        assertThat(stamp("2a").routedAt()).isEqualTo(11);
     }
 
     @Test
     void messagesWaitWhileAChangeIsHalfApplied() {
-        progress = new Progress(10, 1, true);
+        isChanging = true;
         publish(1, 0);
         runTimers();
         assertThat(sent).isEmpty();
 
-        route = new QueuePort[] {b};
-        progress = new Progress(11, 1, false);
+        changeRoute(b);
+        isChanging = false;
         runTimers();
 
         assertThat(sent).containsExactly("1b");
@@ -153,21 +195,21 @@ class RouteFenceTest implements LoopThread, RouteFence.Source {
         publish(1, 0);
         publish(2, 0);
         answer("2a", STALE);
-        assertThat(fence.routedAt()).isEqualTo(RouteVersion.STALE);
+        assertThat(stamp("1a").routedAt()).isEqualTo(RouteStamp.STALE);
         publish(3, 0);
         answer("1a", STALE);
         assertThat(sent).containsExactly("1a", "2a");
 
         changeRoute(b);
         endCatchUp(true);
-        assertThat(sent).containsExactly("1a", "2a", "1b", "2b");
-        assertThat(fence.routedAt()).isEqualTo(RouteVersion.CURRENT);
-        assertThat(fence.round()).isEqualTo(1);
+        assertThat(sent).containsExactly("1a", "2a", "1b", "2b", "3b");
+        assertThat(stamp("2b").routedAt()).isEqualTo(RouteStamp.CURRENT);
+        assertThat(stamp("1b").round()).isEqualTo(2);
 
         answer("1b", ACCEPTED);
         answer("2b", ACCEPTED);
         assertThat(sent).endsWith("3b");
-        assertThat(fence.routedAt()).isEqualTo(11);
+        assertThat(stamp("3b").routedAt()).isEqualTo(11);
         assertThat(confirms).containsExactly("1 ACCEPTED", "2 ACCEPTED");
     }
 
@@ -242,19 +284,57 @@ class RouteFenceTest implements LoopThread, RouteFence.Source {
         endCatchUp(false);
         assertThat(confirms).containsExactly("1 UNREACHABLE");
 
-        endCatchUp(true);
+        assertThat(catchUps).isEmpty();
         publish(2, 0);
 
         assertThat(sent).containsExactly("1a", "2a");
     }
 
     @Test
-    void unansweredMessagesMakePublishersWait() {
-        publish(1, 17 << 20);
-        assertThat(fence.isFull()).isTrue();
+    void heldMessagesAreCountedUntilTheyAreSent() {
+        publish(1, 1 << 20);
+        answer("1a", STALE);
+        assertThat(heldBytes).isGreaterThan(1 << 20);
+        endCatchUp(true);
+        assertThat(heldBytes).isZero();
+    }
 
+    @Test
+    void aNewEpochWaitsForTheOldOneEvenAtTheSameQueue() {
+        epoch = 1;
+        publish(1, 0);
+        epoch = 2;
+        changeRoute(a);
+        publish(2, 0);
+        assertThat(sent).containsExactly("1a");
         answer("1a", ACCEPTED);
+        assertThat(stamp("2a").epoch()).isEqualTo(2);
+    }
 
-        assertThat(fence.isFull()).isFalse();
+    @Test
+    void anOrderedRingThatHasTheMessageDoesNotGetItAgainInAnotherQueue() {
+        epoch = 1;
+        changeRoute(a, c);
+        publish(1, 0);
+        changeRoute(b, c);
+        answer("1a", ACCEPTED);
+        answer("1c", STALE);
+        endCatchUp(true);
+        assertThat(sent).containsExactly("1a", "1c", "1c");
+    }
+
+    @Test
+    void nodesThatReadNoStampsGetOnlyCurrentRoutesUntilTheyAreUpgraded() {
+        hasStamps = false;
+        publish(1, 0);
+        publish(2, 0);
+        endCatchUp(true);
+        assertThat(stamp("1a")).isEqualTo(RouteStamp.NONE);
+        hasStamps = true;
+        publish(3, 0);
+        assertThat(sent).containsExactly("1a");
+        endCatchUp(true);
+        publish(4, 0);
+        assertThat(sent).containsExactly("1a", "2a", "3a", "4a");
     }
 }

@@ -1,0 +1,126 @@
+package io.jumpmq.broker.fence;
+
+import io.jumpmq.broker.fence.Route.Target;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.RouteStamp;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** One message in a fence, until each of its queues has given a final answer. It may take several attempts. */
+final class Forward implements Publication.Settlement {
+    private static final Publication[] NOT_SENT = {};
+
+    private final RouteFence fence;
+    private final Publication publication;
+
+    /** Its place in the order of the fence's messages. */
+    final long number;
+
+    /** The targets that have given their final answer in an earlier attempt, and must not get the message again. */
+    private List<Target> answered = List.of();
+
+    // Those of the current attempt, and what each was sent.
+    private Target[] targets = Route.NO_TARGETS;
+    private Publication[] sent = NOT_SENT;
+
+    /** Those of them that have refused its route or are deleted. The next route replaces them. */
+    private List<Target> lacking = List.of();
+
+    private boolean isRefused;
+    private int open;
+    private boolean isInSomeQueue;
+    private PublishOutcome worst = PublishOutcome.UNROUTABLE;
+
+    Forward(RouteFence fence, long number, Publication publication) {
+        this.fence = fence;
+        this.number = number;
+        this.publication = publication;
+    }
+
+    Message message() {
+        return publication.message();
+    }
+
+    /** The targets of a route that still need the message. */
+    Target[] remaining(Route route) {
+        return answered.isEmpty()
+                ? route.targets()
+                : Arrays.stream(route.targets())
+                        .filter(target -> answered.stream().noneMatch(earlier -> earlier.covers(target)))
+                        .toArray(Target[]::new);
+    }
+
+    /** Whether it is in flight to other queues, or by other epochs, than the current catalog gives. */
+    boolean isMisrouted(Function<Message, Route> router) {
+        return open > 0 && !Arrays.equals(targets, remaining(router.apply(message())));
+    }
+
+    /** @param version all but the targets' epochs; null if the publishes get no stamps */
+    void sendTo(Target[] newTargets, @Nullable RouteStamp version, Loop loop) {
+        targets = newTargets;
+        open = targets.length;
+        sent = new Publication[open];
+        for (int i = 0; i < sent.length; i++) {
+            sent[i] = new Publication(message(), i, publication.unconfirmed(), 1, loop, this);
+            if (version != null) {
+                sent[i].routedBy(new RouteStamp(targets[i].epoch(), version.routedAt(), version.round()));
+            }
+            targets[i].queue().publish(loop, sent[i]);
+        }
+    }
+
+    /** See {@link RouteStamp#STALE}. */
+    void markStale() {
+        for (Publication attempt : sent) {
+            RouteStamp stamp = attempt.route();
+            if (stamp.round() != RouteStamp.NO_ROUND) {
+                attempt.routedBy(new RouteStamp(stamp.epoch(), RouteStamp.STALE, stamp.round()));
+            }
+        }
+    }
+
+    @Override
+    public void settled(Publication attempt, PublishOutcome outcome) {
+        if (outcome == PublishOutcome.STALE || outcome == PublishOutcome.DELETED) {
+            lacking = lacking.isEmpty() ? new ArrayList<>() : lacking;
+            lacking.add(targets[(int) attempt.sequenceNumber()]);
+        }
+        if (outcome == PublishOutcome.STALE) {
+            isRefused = true;
+            fence.refusalArrived();
+        } else {
+            note(outcome);
+        }
+        if (--open > 0) {
+            return;
+        } else if (!isRefused) {
+            fence.answered(this);
+            return;
+        }
+        answered = new ArrayList<>(answered);
+        Arrays.stream(targets).filter(target -> !lacking.contains(target)).forEach(answered::add);
+        lacking = List.of();
+        isRefused = false;
+        if (worst == PublishOutcome.DELETED) {
+            worst = isInSomeQueue ? PublishOutcome.ACCEPTED : PublishOutcome.UNROUTABLE;
+        }
+        fence.refused(this);
+    }
+
+    void note(PublishOutcome outcome) {
+        isInSomeQueue |= outcome == PublishOutcome.ACCEPTED;
+        worst = outcome.compareTo(worst) > 0 ? outcome : worst;
+    }
+
+    /** Answers the publisher. A message that has lost all its queues is not confirmed. */
+    void finish() {
+        boolean hasLostItsQueues = worst == PublishOutcome.UNROUTABLE && (sent.length > 0 || publication.hasQueues());
+        publication.settle(hasLostItsQueues ? PublishOutcome.DELETED : worst, isInSomeQueue);
+    }
+}

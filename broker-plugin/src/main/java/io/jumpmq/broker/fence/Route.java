@@ -1,0 +1,47 @@
+package io.jumpmq.broker.fence;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.RouteStamp;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queues of one message.
+ *
+ * @param version the {@link Catalog#routingVersion} before the message was routed
+ * @param isOrdered whether it passed an ordered ring
+ */
+@SuppressWarnings("ArrayRecordComponent") // Never compared.
+public record Route(long version, boolean isOrdered, Target[] targets) {
+    /**
+     * One queue of a route.
+     *
+     * @param ring the name of the ordered ring that chose the queue, if one did
+     * @param epoch see {@link RouteStamp#epoch}
+     */
+    public record Target(QueuePort queue, @Nullable String ring, long epoch) {
+        /** Whether a message that went to this target would be a duplicate at the other. */
+        boolean covers(Target other) {
+            return queue == other.queue || (ring != null && ring.equals(other.ring));
+        }
+    }
+
+    static final Target[] NO_TARGETS = {};
+
+    /** Of a message whose exchange is gone. */
+    public static Route none(long version) {
+        return new Route(version, false, NO_TARGETS);
+    }
+
+    /** The result of a routing. */
+    public static Route of(long version, VirtualHost.Routing routing) {
+        Target[] targets = new Target[routing.queues().size()];
+        for (int i = 0; i < targets.length; i++) {
+            QueueRecord queue = routing.queues().get(i);
+            String ring = routing.orderedRingOf(queue);
+            targets[i] = new Target(queue.port(), ring, ring == null ? RouteStamp.CURRENT : queue.epoch());
+        }
+        return new Route(version, routing.isOrdered(), targets);
+    }
+}

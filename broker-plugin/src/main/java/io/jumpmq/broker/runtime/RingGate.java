@@ -1,0 +1,118 @@
+package io.jumpmq.broker.runtime;
+
+import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.Drains;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.log.StateSlot;
+import io.jumpmq.broker.queue.port.RouteStamp;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue leader's part in the changes of ordered rings. It records a barrier for each new epoch, refuses publishes of
+ * older epochs, and keeps the queue's gate at the first barrier that waits for a {@link Drain}. On the queue's loop.
+ * Reasons: {@code docs/decisions/0018-ordered-rings.md}.
+ */
+final class RingGate {
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final QueueMailbox mailbox;
+    private final MessageQueue core;
+    private final SafetyWaits safety;
+    private final Barriers barriers = new Barriers();
+    private long gate = Backlog.NO_GATE;
+
+    /** Created with the first barrier. */
+    private volatile @Nullable DrainWatch watch;
+
+    RingGate(
+            QueueContext context,
+            QueueRecord queue,
+            Loop loop,
+            QueueMailbox mailbox,
+            MessageQueue core,
+            SafetyWaits safety) {
+        this.context = context;
+        this.queue = queue;
+        this.loop = loop;
+        this.mailbox = mailbox;
+        this.core = core;
+        this.safety = safety;
+    }
+
+    /** Continues from the barriers in the log, before the queue delivers anything. */
+    void start() {
+        barriers.restore(core.states().get(StateSlot.BARRIERS));
+        moveGate();
+        mailbox.run(this::follow);
+    }
+
+    /** Whether a publish was routed by an older epoch than the queue knows. A newer epoch gets its barrier. */
+    boolean refuses(RouteStamp route) {
+        if (route.epoch() != RouteStamp.CURRENT && route.epoch() > barriers.lastEpoch()) {
+            addBarrier(route.epoch());
+            follow();
+        }
+        return route.epoch() < barriers.lastEpoch();
+    }
+
+    /** Follows the catalog. */
+    void follow() {
+        long known = queue.epoch();
+        if (queue.isDeleted() || Math.max(known, barriers.lastEpoch()) == 0) {
+            return;
+        } else if (known > barriers.lastEpoch()) {
+            addBarrier(known);
+        }
+        if (moveGate()) {
+            core.tick(loop.nowMillis());
+        }
+        DrainWatch started = watch;
+        if (started == null) {
+            started = new DrainWatch(context, queue, loop, mailbox, core, safety, barriers, drains());
+            watch = started;
+        }
+        started.restart();
+    }
+
+    private void addBarrier(long epoch) {
+        long firstClosed = firstClosedEpoch();
+        barriers.removeBefore(
+                drains().ofQueue(queue.id()).stream().mapToLong(Drain::epoch).reduce(firstClosed, Math::min));
+        barriers.add(epoch, core.nextPosition());
+        core.states().save(StateSlot.BARRIERS, barriers.encode());
+    }
+
+    /** Returns whether the gate has opened for some positions. */
+    private boolean moveGate() {
+        long before = gate;
+        gate = barriers.positionOf(firstClosedEpoch());
+        if (gate != before) {
+            core.setGate(gate);
+        }
+        return gate > before;
+    }
+
+    /** An epoch that this node's catalog lacks may have drains too. */
+    private long firstClosedEpoch() {
+        long unknown = queue.epoch() + 1;
+        return Math.min(unknown, drains().firstAwaitedBy(queue.id()));
+    }
+
+    private Drains drains() {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        return vhost == null ? new Drains() : vhost.drains();
+    }
+
+    /** See {@link QueueLeader#messagesBefore}. Any thread. */
+    long messagesBefore(long epoch) {
+        DrainWatch started = watch;
+        return started == null
+                ? core.statistics().messages()
+                : started.remainder().before(barriers.positionOf(epoch));
+    }
+}

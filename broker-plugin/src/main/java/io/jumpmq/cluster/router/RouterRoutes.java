@@ -1,0 +1,84 @@
+package io.jumpmq.cluster.router;
+
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.fence.RouteSource;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.cluster.router.CatalogFollower.Progress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** A router's catalog, for its fences. They share one request to catch up at a time. */
+final class RouterRoutes implements RouteSource {
+    private final Loop loop;
+    private final RouterCatalogLog log;
+    private final Supplier<Progress> progress;
+    private final AtomicLong rounds = new AtomicLong(RouteStamp.NO_ROUND);
+
+    /** The fences that wait for the next request. On the catalog's loop. */
+    private List<Consumer<Boolean>> waiting = new ArrayList<>();
+
+    private boolean isAsking;
+
+    /** @param loop the catalog's */
+    RouterRoutes(Loop loop, RouterCatalogLog log, Supplier<Progress> progress) {
+        this.loop = loop;
+        this.log = log;
+        this.progress = progress;
+    }
+
+    @Override
+    public long version() {
+        return progress.get().isChangingRoutes()
+                ? CHANGING
+                : log.machine().catalog().routingVersion();
+    }
+
+    @Override
+    public boolean mayLag() {
+        return true;
+    }
+
+    @Override
+    public boolean hasStamps() {
+        return log.machine().catalog().cluster().allKnow(ClusterRecord.ORDERED_RINGS);
+    }
+
+    @Override
+    public long index() {
+        return progress.get().index();
+    }
+
+    @Override
+    public long nextRound() {
+        return rounds.incrementAndGet();
+    }
+
+    @Override
+    public void catchUp(Loop from, long outdated, Receiver<Boolean> done) {
+        from.<Consumer<Boolean>>send(loop, this::add, isDone -> loop.send(from, done, isDone));
+    }
+
+    private void add(Consumer<Boolean> fence) {
+        waiting.add(fence);
+        ask();
+    }
+
+    private void ask() {
+        if (isAsking || waiting.isEmpty()) {
+            return;
+        }
+        List<Consumer<Boolean>> asked = waiting;
+        waiting = new ArrayList<>();
+        isAsking = true;
+        log.catchUp(isDone -> {
+            isAsking = false;
+            asked.forEach(fence -> fence.accept(isDone));
+            ask();
+        });
+    }
+}

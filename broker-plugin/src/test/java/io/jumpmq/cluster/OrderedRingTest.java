@@ -1,0 +1,287 @@
+package io.jumpmq.cluster;
+
+import static io.jumpmq.cluster.RingClient.RING;
+import static io.jumpmq.simulation.SimulatedNode.VHOST;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogObserver;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.decision.Decisions;
+import io.jumpmq.metrics.QueueEvent;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.simulation.Simulation;
+import io.jumpmq.store.SimulatedDisks;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An ordered ring on one node with simulated disks. At first, queue a has all keys and the message "old". */
+class OrderedRingTest {
+    private static final List<String> QUEUES = List.of("a", "b", "c");
+    private static final long TIMEOUT_MILLIS = 5_000;
+
+    private final Simulation simulation = Simulation.inOrder(1_700_000_000_000L);
+    private final List<RingClient> clients = new ArrayList<>();
+    private final List<QueueEvent> timeouts = new ArrayList<>();
+    private SimulatedDisks disks = SimulatedDisks.empty();
+    private SimulatedNode node;
+    private RingClient publisher;
+
+    static List<Map<String, Object>> kinds() {
+        return List.of(
+                Map.of(),
+                Map.of("x-max-priority", 9),
+                Map.of("x-queue-type", "quorum"),
+                Map.of("x-elastic", true),
+                Map.of("x-elastic", true, "x-balance", "free"));
+    }
+
+    private void start(Map<String, Object> kind) throws IOException {
+        boot();
+        command(RingCommands.declareRing(node, TIMEOUT_MILLIS));
+        QUEUES.forEach(queue -> command(RingCommands.declareQueue(node, queue, kind)));
+        moveTo("a");
+        publish("old");
+    }
+
+    private void boot() throws IOException {
+        node = new SimulatedNode(simulation, disks.open(simulation), new SimulatedNode.Shape(2, 1 << 24, 1 << 24));
+        node.broker().queues().reportTo((queue, event) -> {
+            if (event instanceof QueueEvent.DrainTimedOut) {
+                timeouts.add(event);
+            }
+        });
+        clients.clear();
+        publisher = connect();
+    }
+
+    private void crash() throws IOException {
+        node.kill();
+        disks = disks.crash(new SplittableRandom(1));
+        boot();
+    }
+
+    private RingClient connect() {
+        RingClient client = new RingClient(node, clients.size() + 1);
+        clients.add(client);
+        return client;
+    }
+
+    private RingClient consume(String queue) {
+        RingClient consumer = connect().consume(queue, 1);
+        run(200);
+        return consumer;
+    }
+
+    private void run(long millis) {
+        for (long passed = 0; passed < millis; passed += 10) {
+            node.advance(10);
+            clients.forEach(RingClient::listen);
+        }
+        assertThat(node.failures()).isEmpty();
+    }
+
+    private void command(Command command) {
+        CompletableFuture<?> done = node.broker().commands().administer(List.of(command));
+        run(10);
+        assertThat(done).isCompleted();
+    }
+
+    private void moveTo(String queue) {
+        command(RingCommands.moveTo(QUEUES, queue));
+    }
+
+    private void delete(String queue) {
+        command(new Command.DeleteQueue(VHOST, queue, node.vhost().queue(queue).id()));
+    }
+
+    private void publish(String body) {
+        publisher.publish("key", body);
+        run(100);
+    }
+
+    private void ack(RingClient consumer, String expected) {
+        assertThat(consumer.held()).containsExactly(expected);
+        consumer.ack();
+        run(200);
+    }
+
+    private void assertNewWaitsForOld(String gaining) {
+        RingClient consumer = consume(gaining);
+        assertThat(consumer.held()).isEmpty();
+        ack(consume("a"), "old");
+        ack(consumer, "new");
+        assertThat(node.vhost().drains().all()).isEmpty();
+        assertThat(timeouts).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void theGainingQueueWaitsUntilOlderMessagesAreSettledForGood(Map<String, Object> kind) throws IOException {
+        start(kind);
+        RingClient losing = consume("a");
+        RingClient gaining = consume("b");
+        moveTo("b");
+        publish("new");
+        losing.requeue();
+        gaining.get("b");
+        run(1_000);
+        assertThat(publisher.confirmed).hasSize(2);
+        assertThat(gaining.held()).isEmpty();
+        Drain drain = node.vhost().drains().of(RING).get(0);
+        assertThat(node.broker().queues().localQueue(drain.queueId()).messagesBefore(drain.epoch()))
+                .isEqualTo(1);
+        ack(losing, "old");
+        ack(gaining, "new");
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void barriersSurviveACrashAndAnUrgentMessageBehindOneBlocksNoOlder(Map<String, Object> kind) throws IOException {
+        start(kind);
+        moveTo("b");
+        publish("new");
+        moveTo("a");
+        publisher.publish(RING, "key", "urgent", 9);
+        run(100);
+        crash();
+        RingClient a = consume("a");
+        RingClient b = consume("b");
+        assertThat(b.held()).isEmpty();
+        ack(a, "old");
+        assertThat(a.held()).isEmpty();
+        ack(b, "new");
+        ack(a, "urgent");
+    }
+
+    @Test
+    void anEmptyQueueKeepsItsGateAfterACrash() throws IOException {
+        start(Map.of());
+        RingClient consumer = consume("b");
+        publisher.publish("", "b", "direct", 0);
+        run(100);
+        ack(consumer, "direct");
+        moveTo("b");
+        run(100);
+        crash();
+        publish("new");
+        assertNewWaitsForOld("b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"b", "no queue"})
+    void aKeyThatMovesTwiceWaitsForItsFirstQueue(String between) throws IOException {
+        start(Map.of());
+        moveTo(between);
+        moveTo("c");
+        publish("new");
+        assertNewWaitsForOld("c");
+    }
+
+    @Test
+    void aDeletedQueuePassesItsWaitOn() throws IOException {
+        start(Map.of());
+        moveTo("b");
+        delete("b");
+        command(new Command.Bind(
+                VHOST,
+                RING,
+                DestinationKind.QUEUE,
+                "c",
+                "1",
+                FieldTable.EMPTY,
+                node.broker().operator()));
+        publish("new");
+        assertNewWaitsForOld("c");
+    }
+
+    @Test
+    void deletingTheLosingQueueOpensTheGate() throws IOException {
+        start(Map.of());
+        moveTo("b");
+        publish("new");
+        delete("a");
+        ack(consume("b"), "new");
+    }
+
+    @Test
+    void aReleaseOpensAllGates() throws IOException {
+        start(Map.of());
+        moveTo("b");
+        moveTo("c");
+        publish("new");
+        command(new Command.ReleaseRing(VHOST, RING));
+        ack(consume("c"), "new");
+    }
+
+    @Test
+    void onlyAQueueThatCouldSettleAndDoesNotTimesOut() throws IOException {
+        start(Map.of());
+        publish("stuck");
+        moveTo("b");
+        publish("new");
+        moveTo("c");
+        publish("newest");
+        RingClient a = consume("a");
+        RingClient b = consume("b");
+        RingClient c = consume("c");
+        run(TIMEOUT_MILLIS - 2_000);
+        ack(a, "old");
+        run(TIMEOUT_MILLIS - 1_000);
+        assertThat(b.held()).isEmpty();
+        run(2_000);
+        assertThat(timeouts).containsExactly(new QueueEvent.DrainTimedOut(RING, "a", TIMEOUT_MILLIS, false));
+        assertThat(c.held()).isEmpty();
+        ack(b, "new");
+        ack(c, "newest");
+    }
+
+    @Test
+    void aQueueRestoresAnEpochThatTheCatalogHasLost() throws IOException {
+        start(Map.of());
+        moveTo("b");
+        ack(consume("a"), "old");
+        node.broker()
+                .catalog()
+                .apply(new Change.QueueEpochRaised(
+                        VHOST, "b", node.vhost().queue("b").id(), 0));
+        publish("new");
+        for (int i = 0; i < 3; i++) {
+            publisher.publish("key", "x".repeat(100_000));
+        }
+        run(100);
+        assertThat(publisher.unanswered()).isEqualTo(4);
+        run(3_000);
+        ack(consume("b"), "new");
+    }
+
+    @Test
+    void aQueueThatNeverDrainsLimitsTheChangesButNotRemovals() throws IOException {
+        start(Map.of());
+        Catalog catalog = new Catalog(node.broker().catalog().exchangeTypes(), CatalogObserver.NONE);
+        catalog.applyAll(node.broker().catalog().snapshot());
+        for (int i = 0; i < 2_000; i++) {
+            catalog.applyAll(Decisions.decide(catalog, RingCommands.moveTo(QUEUES, i % 2 == 0 ? "b" : "a")));
+        }
+        assertThatThrownBy(() -> Decisions.decide(catalog, RingCommands.moveTo(QUEUES, "b")))
+                .hasMessageContaining("queue 'a' has not drained after 1000 earlier changes");
+        assertThat(Decisions.decide(
+                        catalog,
+                        new Command.DeleteQueue(
+                                VHOST, "a", node.vhost().queue("a").id())))
+                .contains(new Change.QueueDeleted(VHOST, "a"));
+    }
+}

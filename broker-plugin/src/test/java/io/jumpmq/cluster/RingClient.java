@@ -1,0 +1,120 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/** A channel that publishes to the exchange {@value #RING} with confirms, or consumes from one queue. */
+final class RingClient implements SimulatedClient.Listener {
+    static final String RING = "ring";
+
+    private static final FieldTable PROPERTIES =
+            FieldTable.of(Map.of("capabilities", FieldTable.of(Map.of("consumer_cancel_notify", true))));
+
+    final SimulatedNode node;
+
+    /** Bodies, by their numbers on this channel. */
+    final NavigableMap<Long, String> confirmed = new TreeMap<>();
+
+    private final SimulatedClient peer;
+    private final NavigableMap<Long, String> unconfirmed = new TreeMap<>();
+    private final NavigableMap<Long, String> held = new TreeMap<>();
+    private long published;
+    private boolean isOpen = true;
+
+    RingClient(SimulatedNode node, int id) {
+        this.node = node;
+        this.peer =
+                new SimulatedClient(node, id, node.loops().get(id % node.loops().size()), this, PROPERTIES);
+        peer.send(1, new Method.ChannelOpen());
+        peer.send(1, new Method.ConfirmSelect(false));
+    }
+
+    void publish(String key, String body) {
+        publish(RING, key, body, 0);
+    }
+
+    void publish(String exchange, String key, String body, int priority) {
+        unconfirmed.put(++published, body);
+        MessageProperties properties = new MessageProperties(
+                null, null, null, 2, priority, null, null, null, null, null, null, null, null, null);
+        peer.publish(1, exchange, key, properties, body);
+    }
+
+    int unanswered() {
+        return unconfirmed.size();
+    }
+
+    RingClient consume(String queue, int prefetch) {
+        peer.send(1, new Method.BasicQos(0, prefetch, false));
+        peer.send(1, new Method.BasicConsume(queue, "c", false, false, false, false, FieldTable.EMPTY));
+        return this;
+    }
+
+    void get(String queue) {
+        peer.send(1, new Method.BasicGet(queue, false));
+    }
+
+    /** The bodies of its unsettled deliveries. */
+    List<String> held() {
+        return List.copyOf(held.values());
+    }
+
+    /** Acknowledges its oldest delivery, and returns the body. */
+    String ack() {
+        Map.Entry<Long, String> first = held.pollFirstEntry();
+        peer.send(1, new Method.BasicAck(first.getKey(), false));
+        return first.getValue();
+    }
+
+    void requeue() {
+        peer.send(1, new Method.BasicReject(held.pollFirstEntry().getKey(), true));
+    }
+
+    boolean isOpen() {
+        return isOpen;
+    }
+
+    /** Whether the broker has stopped reading from it. */
+    boolean mustWait() {
+        return peer.mustWait();
+    }
+
+    void close() {
+        isOpen = false;
+        held.clear();
+        peer.hangUp();
+    }
+
+    void listen() {
+        peer.retryIfBlocked();
+        peer.listen();
+    }
+
+    @Override
+    public void received(int channel, Method method, SimulatedClient.Content content) {
+        if (method instanceof Method.BasicAck ack) {
+            Map<Long, String> answered = answered(ack.deliveryTag(), ack.multiple());
+            confirmed.putAll(answered);
+            answered.clear();
+        } else if (method instanceof Method.BasicNack nack) {
+            answered(nack.deliveryTag(), nack.multiple()).clear();
+        } else if (method instanceof Method.BasicDeliver delivery && isOpen) {
+            held.put(delivery.deliveryTag(), content.body());
+        } else if (method instanceof Method.BasicGetOk delivery) {
+            held.put(delivery.deliveryTag(), content.body());
+        } else if (method instanceof Method.BasicCancel || method instanceof Method.ChannelClose) {
+            close();
+        }
+    }
+
+    private Map<Long, String> answered(long tag, boolean multiple) {
+        return unconfirmed.subMap(multiple ? 0 : tag, true, tag, true);
+    }
+}
