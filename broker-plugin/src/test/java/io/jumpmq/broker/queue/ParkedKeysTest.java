@@ -120,6 +120,17 @@ class ParkedKeysTest {
     }
 
     @Test
+    void aParkedMessageThatOthersHavePassedIsNotMarkedAsRedelivered() {
+        start(16, Balance.KEYS, RETRY);
+        List.of("bad", "bad").forEach(this::publish);
+        IntStream.range(0, 100).forEach(i -> publish("good" + i));
+        work(101, 0);
+        test.pass(10);
+        test.acknowledge(next());
+        assertThat(next().redelivered()).isFalse();
+    }
+
+    @Test
     void beyondTheLimitAFailingKeyHoldsItsBucketUntilAnotherResumes() {
         start(16, Balance.KEYS, RETRY);
         for (int i = 0; i < KeyOperations.MAX_PARKED_KEYS; i++) {

@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp10;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
@@ -19,6 +20,7 @@ import org.apache.qpid.proton.amqp.UnsignedByte;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
 import org.apache.qpid.proton.amqp.UnsignedLong;
 import org.apache.qpid.proton.amqp.UnsignedShort;
+import org.apache.qpid.proton.amqp.messaging.Released;
 import org.apache.qpid.proton.amqp.transport.Attach;
 import org.apache.qpid.proton.amqp.transport.Detach;
 import org.apache.qpid.proton.message.Message;
@@ -95,6 +97,24 @@ class ElasticLinkTest {
         Conversation.expect(
                 talk.last(Detach.class).getError(), "amqp:precondition-failed", "invalid arg '" + name + "'");
         assertThat(members()).map(ElasticSnapshot.Member::id).containsExactly("stays");
+    }
+
+    @Test
+    void aReleasedMessageParksItsKey() {
+        Map<String, Object> retry = Map.of("delayed-retry-type", "returned", "delayed-retry-min", 60_000);
+        talk.administer(
+                new Command.SetPolicy(SimulatedNode.VHOST, Policy.of("p", "", Policy.Target.QUEUES, 0, retry, false)));
+        attach(0, "x-weight", 1);
+        talk.grant(0, 10);
+        talk.say(FrameClient.publisher(1, "/queues/" + ELASTIC));
+        talk.publish(1, Conversation.message("", message -> message.setGroupId("a")));
+        talk.settle(0, 0, Released.getInstance());
+        for (String group : List.of("a", "b")) {
+            talk.publish(1, Conversation.message("", message -> message.setGroupId(group)));
+        }
+
+        assertThat(talk.received()).map(Message::getGroupId).containsExactly("a", "b");
+        assertThat(members()).map(ElasticSnapshot.Member::ready).containsExactly(2);
     }
 
     @Test

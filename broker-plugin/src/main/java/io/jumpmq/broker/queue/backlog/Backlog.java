@@ -80,7 +80,7 @@ public interface Backlog {
         return new Parked(0, 0, 0);
     }
 
-    /** Removes a message from any place, as if it had been delivered. Returns null if it is not ready. */
+    /** Removes a message from any place. Returns null if it is not ready. */
     @Nullable QueueEntry remove(LogListener.Stored stored);
 
     /** Visits the messages in memory. */

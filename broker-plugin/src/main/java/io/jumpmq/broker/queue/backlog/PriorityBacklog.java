@@ -202,11 +202,7 @@ public final class PriorityBacklog implements Backlog {
     public @Nullable QueueEntry remove(LogListener.Stored stored) {
         unpark(stored.position());
         PagedSequence sequence = byLevel[levelOf(stored.message().header().priority())];
-        QueueEntry entry = sequence == null || stored.death() != null ? null : sequence.remove(stored);
-        if (entry != null) {
-            markSeen(entry);
-        }
-        return entry;
+        return sequence == null || stored.death() != null ? null : sequence.remove(stored);
     }
 
     @Override

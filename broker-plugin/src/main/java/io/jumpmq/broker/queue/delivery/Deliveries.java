@@ -139,6 +139,7 @@ public final class Deliveries implements Claimable {
         if (entry == null) {
             return Resumed.REFUSED;
         }
+        ready.markSeen(entry);
         retries.recall(entry);
         return hold(entry, consumer);
     }

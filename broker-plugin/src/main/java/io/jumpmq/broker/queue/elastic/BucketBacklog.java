@@ -158,11 +158,7 @@ public final class BucketBacklog implements Backlog {
     private @Nullable QueueEntry remove(MessageLine line, LogListener.Stored stored) {
         paging.pageIn(line, stored);
         BucketEntry entry = line.remove(stored.position());
-        if (entry == null) {
-            return null;
-        }
-        markSeen(entry);
-        return removed(line, entry);
+        return entry == null ? null : removed(line, entry);
     }
 
     private BucketEntry removed(MessageLine line, BucketEntry entry) {
@@ -210,7 +206,7 @@ public final class BucketBacklog implements Backlog {
 
     @Override
     public void markSeen(QueueEntry entry) {
-        BucketLine line = buckets.line(entry.bucket());
+        MessageLine line = buckets.line(entry.bucket()).shared;
         line.seen = Math.max(line.seen, entry.position());
     }
 
@@ -218,11 +214,11 @@ public final class BucketBacklog implements Backlog {
     @Override
     public long noteSeen(boolean hasUnacknowledged, long nextPosition) {
         long[] seen = {-1};
-        buckets.forEach(line -> {
-            if (line.unsettled() > 0 || line.lines().stream().anyMatch(one -> one.headPosition() <= line.seen)) {
+        buckets.forEach(bucket -> bucket.lines().forEach(line -> {
+            if (bucket.unsettled() > 0 || line.headPosition() <= line.seen) {
                 seen[0] = Math.max(seen[0], line.seen);
             }
-        });
+        }));
         return seen[0];
     }
 }

@@ -41,9 +41,6 @@ final class BucketLine {
     /** Since when its owner waits for its holder. */
     long waitingSinceMillis = QueueEntry.NEVER;
 
-    /** Messages up to this position may have been delivered before. */
-    long seen = -1;
-
     /** Its owner's heap that it is in, while it is deliverable. */
     @Nullable BucketHeap heap;
 

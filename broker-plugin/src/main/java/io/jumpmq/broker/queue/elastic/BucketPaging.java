@@ -55,6 +55,9 @@ final class BucketPaging {
 
     /** Takes a message from the shared line. Only a parked key's first message stays in memory. */
     void park(KeyLine line, BucketEntry entry) {
+        if (entry.redelivered()) {
+            line.seen = Math.max(line.seen, entry.position());
+        }
         if (canLoad && entry.position() > line.headPosition()) {
             pageOut(line, entry);
         } else {
@@ -157,7 +160,7 @@ final class BucketPaging {
                 .forEach((position, bucket) ->
                         buckets.line(bucket).shared.pagedOut.add(position));
         buckets.forEach(line -> {
-            line.seen = Math.min(found.seen(), found.last());
+            line.shared.seen = Math.min(found.seen(), found.last());
             buckets.place(line);
         });
         earliestExpiryMillis = UNKNOWN;
@@ -173,7 +176,7 @@ final class BucketPaging {
         BucketEntry entry = new BucketEntry(
                 stored.message(), stored.position(), stored.expiresAtMillis(), stored.stamp(), line.bucket.number);
         pager.pageIn(stored, entry);
-        if (entry.position() <= line.bucket.seen) {
+        if (entry.position() <= line.seen) {
             entry.markPossiblyAcquired();
         }
         hold(line, entry);

@@ -16,6 +16,9 @@ sealed class MessageLine permits KeyLine {
     /** The message inserted last. Loads and requeues insert in ascending order, so the next search starts here. */
     private @Nullable BucketEntry inserted;
 
+    /** Messages up to this position may have been delivered before. */
+    long seen = -1;
+
     /** The position of a message that cannot be read, and at which the line stops. */
     long stopsAt = -1;
 

@@ -1,0 +1,145 @@
+package io.jumpmq.cluster.failover;
+
+import static io.jumpmq.cluster.ThreeBrokers.LEADER;
+import static io.jumpmq.cluster.ThreeBrokers.STABLE;
+import static io.jumpmq.cluster.ThreeBrokers.THIRD;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyOperations.Action;
+import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Retries and pauses, for a consumer on another node than the queue's leader, and while that changes. */
+class RetryFailoverTest extends FailoverScenario {
+    private static final Map<String, Object> RETRYING = Map.of(
+            "x-elastic",
+            true,
+            "x-hash-header",
+            "key",
+            "x-delayed-retry-type",
+            "all",
+            "x-delayed-retry-min",
+            "2000",
+            "x-delivery-limit",
+            "1",
+            "x-on-delivery-limit",
+            "pause");
+
+    private RecordingClient consumer;
+
+    /** The first letter of a body is its key. */
+    private void publish(String... bodies) {
+        RecordingClient publisher = connect().confirming();
+        for (String body : bodies) {
+            FieldTable headers = FieldTable.of(Map.of("key", body.substring(0, 1)));
+            publisher.publish(Q, List.of(body), SimulatedClient.PERSISTENT.with(headers));
+        }
+        publisher.awaitConfirms();
+    }
+
+    /** Returns the tag of the only delivery that arrives. */
+    private long receive(String body) {
+        consumer.awaitDeliveries(1);
+        assertThat(consumer.bodies()).containsExactly(body);
+        return consumer.deliveries.remove(0).tag();
+    }
+
+    private void expectNothing(long millis) {
+        cluster.run(millis);
+        assertThat(consumer.bodies()).isEmpty();
+    }
+
+    private void act(Action action, String key) {
+        long site = cluster.queue(STABLE, Q).site().id();
+        SimulatedNode leader = IntStream.of(STABLE, THIRD, LEADER)
+                .mapToObj(cluster::node)
+                .filter(node -> node.broker().queues().localQueue(site) != null)
+                .findFirst()
+                .orElseThrow();
+        KeyOperations keys = leader.broker().queues().localQueue(site).keys();
+        Loop loop = leader.loops().get(0);
+        List<QueueReply<Outcome>> replies = new ArrayList<>();
+        loop.run(() -> keys.act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, replies::add));
+        cluster.await("the answer", () -> !replies.isEmpty());
+        assertThat(replies).containsExactly(new QueueReply.Answered<>(Outcome.DONE));
+    }
+
+    @Test
+    void aNackDelaysOnlyItsKeyAndNeverReachesTheLimit() {
+        cluster.declareQuorum(Q, RETRYING);
+        consumer = connect().join(Q, Map.of());
+        publish("a1", "a2");
+        for (int round = 0; round < 3; round++) {
+            consumer.send(new Method.BasicNack(receive("a1"), false, true));
+            expectNothing(1_000);
+            publish("b" + round);
+            consumer.send(new Method.BasicAck(receive("b" + round), false));
+        }
+        cluster.crash(LEADER);
+        consumer.send(new Method.BasicAck(receive("a1"), false));
+        receive("a2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"failover", "restart", "move"})
+    void pausesAndTheirEndsOutlastTheLeader(String change) throws IOException {
+        if (change.equals("failover")) {
+            cluster.declareQuorum(Q, RETRYING);
+        } else {
+            cluster.declare(LEADER, Q, false, RETRYING);
+        }
+        consumer = connect().join(Q, Map.of());
+        act(Action.PAUSE, "b");
+        act(Action.PAUSE, "c");
+        publish("a1", "a2", "b1");
+        consumer.send(new Method.BasicReject(receive("a1"), true));
+        consumer.send(new Method.BasicReject(receive("a1"), true));
+        expectNothing(3_000);
+        consumer.peer.hangUp();
+        act(Action.RESUME, "c");
+
+        changeLeader(change);
+        consumer = connect().join(Q, Map.of());
+        publish("c1");
+        receive("c1");
+        expectNothing(3_000);
+        act(Action.SKIP, "a");
+        receive("a2");
+        act(Action.RESUME, "b");
+        receive("b1");
+    }
+
+    private void changeLeader(String change) throws IOException {
+        switch (change) {
+            case "failover" -> {
+                cluster.crash(LEADER);
+                cluster.awaitFailover(Q);
+            }
+            case "restart" -> {
+                cluster.crash(LEADER);
+                cluster.start(LEADER);
+                cluster.await("the start", () -> cluster.isReady(LEADER));
+                cluster.run(3_000);
+            }
+            default -> {
+                cluster.beginMove(Q, THIRD);
+                cluster.await("the move", () -> cluster.isLedBy(Q, THIRD));
+            }
+        }
+    }
+}
