@@ -43,7 +43,7 @@ final class Claims {
      */
     List<Integer> grant(PendingResumption pending, List<QueueConsumer> consumers) {
         Map<Long, Delivery> outstanding = new HashMap<>();
-        pending.resumption.replaced().deliveries().forEach(delivery -> outstanding.put(delivery.position(), delivery));
+        outstanding(pending.resumption.replaced()).forEach(delivery -> outstanding.put(delivery.position(), delivery));
         List<Integer> attempts = new ArrayList<>();
         for (Resumption.Claim claim : pending.resumption.claims()) {
             QueueConsumer consumer =
@@ -63,5 +63,12 @@ final class Claims {
             }
         }
         return attempts;
+    }
+
+    /** The deliveries of a broken lane. */
+    List<Delivery> outstanding(Resumption.Replaced replaced) {
+        List<Delivery> all = new ArrayList<>(replaced.deliveries());
+        all.addAll(core.heldBy(replaced.holder()));
+        return all;
     }
 }

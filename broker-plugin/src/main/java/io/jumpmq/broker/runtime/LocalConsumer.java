@@ -6,15 +6,18 @@ import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** A consumer of a local queue. What its queue says on its own loop is sent to the subscriber's. */
 final class LocalConsumer implements ConsumerEndpoint {
     private final Loop home;
     private final Loop loop;
     private final QueueConsumer consumer;
+    private final @Nullable DeliveryHolder holder;
     private final Receiver<ConsumeOutcome> outcomes;
     private final Receiver<Delivery> deliveries;
     private final Receiver<LocalConsumer> creditWanted;
@@ -30,6 +33,7 @@ final class LocalConsumer implements ConsumerEndpoint {
             Loop home, Loop loop, Subscriber subscriber, Function<ConsumerEndpoint, QueueConsumer> consumer) {
         this.home = home;
         this.loop = loop;
+        this.holder = subscriber.holder();
         this.consumer = consumer.apply(this);
         this.outcomes = subscriber::subscribed;
         this.deliveries = subscriber::delivered;
@@ -58,6 +62,11 @@ final class LocalConsumer implements ConsumerEndpoint {
 
     void creditRequired(boolean required) {
         home.send(loop, requirements, required);
+    }
+
+    @Override
+    public @Nullable DeliveryHolder holder() {
+        return holder;
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.port.KeyOperations;
@@ -405,6 +406,16 @@ final class LocalQueue implements QueueLeader {
     @Override
     public void settle(Loop from, Settlement how, List<Delivery> settled) {
         mailbox.send(from, () -> core.settle(how, settled, loop.nowMillis()));
+    }
+
+    @Override
+    public void assign(Loop from, List<Delivery> deliveries, DeliveryHolder holder) {
+        mailbox.send(from, () -> core.claims().assign(deliveries, holder));
+    }
+
+    @Override
+    public void settleAll(Loop from, Settlement how, DeliveryHolder holder) {
+        mailbox.send(from, () -> core.settle(how, core.claims().heldBy(holder), loop.nowMillis()));
     }
 
     private void acknowledge(Delivery delivery) {

@@ -170,7 +170,7 @@ final class Resumptions {
         for (PendingResumption one : group) {
             Resumption.Replaced replaced = one.resumption.replaced();
             if (!replaced.equals(Resumption.Replaced.NOTHING)) {
-                core.settle(Settlement.RELEASE, replaced.deliveries(), loop.nowMillis());
+                core.settle(Settlement.RELEASE, claims.outstanding(replaced), loop.nowMillis());
                 consumers.close(replaced.consumers(), List.of(), ConsumerExit.INTERRUPTED, () -> {});
             }
         }

@@ -122,7 +122,7 @@ final class HostedDeliveries {
                     one.terms(), consumer, one.servedEpoch(), one.subscribedMillis(), replaces));
         }
         Resumption.Replaced replaced =
-                new Resumption.Replaced(List.copyOf(suspended.consumers.values()), suspended.deliveries);
+                new Resumption.Replaced(List.copyOf(suspended.consumers.values()), suspended.deliveries, null);
         Resumption resumption =
                 new Resumption(received.origin(), received.resendFrom(), resumed, received.claims(), replaced);
         resuming.add(leader);

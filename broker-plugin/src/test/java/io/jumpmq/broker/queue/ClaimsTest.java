@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.LeaderUnderTest.Client;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
@@ -248,6 +249,25 @@ class ClaimsTest {
     }
 
     @Test
+    void aHolderReturnsOnlyItsOwnUnsettledDeliveries() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        Client remote = test.connect(2);
+        remote.subscribe(0, false);
+        test.here.publish(1, 2);
+        DeliveryHolder holder = new DeliveryHolder() {};
+        List<Delivery> assigned = List.copyOf(remote.held.values());
+        test.run(() -> test.leader().assign(test.loop(), assigned, holder));
+        test.here.publish(3, 40);
+        remote.settle(Settlement.ACK, "m1");
+        test.here.subscribe(0, false);
+        test.run(() -> test.leader().suspend(test.loop(), remote.consumer));
+
+        test.run(() -> test.leader().settleAll(test.loop(), Settlement.RELEASE, holder));
+
+        assertThat(test.here.heard).containsExactly("m2*");
+    }
+
+    @Test
     void aSuspendedConsumerIsReplacedAndGetsAgainWhatItsLaneLost() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of("x-single-active-consumer", true));
         Client remote = test.connect(2);
@@ -260,7 +280,7 @@ class ClaimsTest {
         test.here.publish(3, 4);
         assertThat(remote.heard).containsExactly("m1", "m2");
 
-        remote.resume(new Resumption.Replaced(List.of(remote.consumer), sent));
+        remote.resume(new Resumption.Replaced(List.of(remote.consumer), sent, null));
 
         assertThat(remote.heard).containsExactly("m2*", "m3");
         assertThat(remote.held.get("m2").deliveryCount()).isZero();

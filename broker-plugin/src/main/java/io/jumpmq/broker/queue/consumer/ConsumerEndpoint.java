@@ -1,6 +1,9 @@
 package io.jumpmq.broker.queue.consumer;
 
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryHolder;
+import io.jumpmq.broker.queue.port.Subscriber;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The channel behind a consumer, as its queue sees it. Called on the queue's loop, in the middle of the queue's work:
@@ -20,4 +23,9 @@ public interface ConsumerEndpoint {
 
     /** The queue was told to drain, and cannot use {@code count} of the credit that the consumer had: it is gone. */
     void creditReturned(QueueConsumer consumer, int count);
+
+    /** See {@link Subscriber#holder}. */
+    default @Nullable DeliveryHolder holder() {
+        return null;
+    }
 }

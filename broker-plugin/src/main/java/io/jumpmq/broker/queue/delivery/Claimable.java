@@ -2,12 +2,16 @@ package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryHolder;
+import io.jumpmq.broker.queue.port.LeaderPort;
+import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Grants a queue's {@linkplain Resumption.Claim claims}. Each method returns the attempt by which to settle the delivery, and takes the
+ * Grants a queue's {@linkplain Resumption.Claim claims}. A grant returns the attempt by which to settle the delivery, and takes the
  * consumer whose prefetch limit it counts against, if there is one. None delivers anything.
  */
 public interface Claimable {
@@ -24,4 +28,10 @@ public interface Claimable {
 
     /** For a message that the queue lacks: {@code Resumed.GONE}, or an attempt that {@linkplain Resumed#holdsBucketOnly holds its bucket}. */
     int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer);
+
+    /** See {@link LeaderPort#assign}. */
+    void assign(List<Delivery> deliveries, DeliveryHolder holder);
+
+    /** The unsettled deliveries of a holder; none for null. */
+    List<Delivery> heldBy(@Nullable DeliveryHolder holder);
 }

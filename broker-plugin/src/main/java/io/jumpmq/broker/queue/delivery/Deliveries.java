@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -111,7 +112,7 @@ public final class Deliveries implements Claimable {
         attach(entry, consumer);
         storage.countHeaders(entry);
         feed.held(entry, consumer);
-        return unacked.add(entry);
+        return unacked.add(entry, consumer == null ? null : consumer.endpoint().holder());
     }
 
     private static void attach(QueueEntry entry, @Nullable QueueConsumer consumer) {
@@ -154,6 +155,16 @@ public final class Deliveries implements Claimable {
             attach(entry, consumer);
         }
         return unacked.add(entry);
+    }
+
+    @Override
+    public void assign(List<Delivery> deliveries, DeliveryHolder holder) {
+        deliveries.forEach(delivery -> unacked.assign(delivery, holder));
+    }
+
+    @Override
+    public List<Delivery> heldBy(@Nullable DeliveryHolder holder) {
+        return holder == null ? List.of() : unacked.heldBy(holder);
     }
 
     @Override

@@ -2,12 +2,15 @@ package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryHolder;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +31,7 @@ public final class UnackedMessages {
     private @Nullable QueueEntry[] entries = new QueueEntry[MIN_PLACES];
 
     private int[] attempts = new int[MIN_PLACES];
+    private @Nullable DeliveryHolder[] holders = new DeliveryHolder[MIN_PLACES];
     private int count;
     private long bytes;
     private int lastAttempt;
@@ -43,11 +47,15 @@ public final class UnackedMessages {
 
     /** Keeps a message, which is not among them. Returns the number of this attempt. */
     int add(QueueEntry entry) {
+        return add(entry, null);
+    }
+
+    int add(QueueEntry entry, @Nullable DeliveryHolder holder) {
         if (2 * (count + 1) > entries.length) {
             resize(entries.length * 2);
         }
         lastAttempt = lastAttempt == Integer.MAX_VALUE ? 1 : lastAttempt + 1;
-        put(entry, lastAttempt);
+        put(entry, lastAttempt, holder);
         count++;
         bytes += entry.bodyBytes();
         return lastAttempt;
@@ -103,6 +111,22 @@ public final class UnackedMessages {
                 .toList();
     }
 
+    /** Has no effect if the delivery is settled. */
+    void assign(Delivery delivery, DeliveryHolder holder) {
+        if (get(delivery.position(), delivery.attempt()) != null) {
+            holders[find(delivery.position())] = holder;
+        }
+    }
+
+    /** In the order of their positions. */
+    List<Delivery> heldBy(DeliveryHolder holder) {
+        return IntStream.range(0, holders.length)
+                .filter(at -> holders[at] == holder)
+                .mapToObj(at -> Objects.requireNonNull(entries[at]).delivery(attempts[at]))
+                .sorted(Comparator.comparingLong(Delivery::position))
+                .toList();
+    }
+
     public NavigableSet<Long> positions() {
         return entries().map(QueueEntry::position).collect(Collectors.toCollection(TreeSet::new));
     }
@@ -110,17 +134,19 @@ public final class UnackedMessages {
     public void clear() {
         entries = new QueueEntry[MIN_PLACES];
         attempts = new int[MIN_PLACES];
+        holders = new DeliveryHolder[MIN_PLACES];
         count = 0;
         bytes = 0;
     }
 
-    private void put(QueueEntry entry, int attempt) {
+    private void put(QueueEntry entry, int attempt, @Nullable DeliveryHolder holder) {
         int at = place(entry.position());
         while (entries[at] != null) {
             at = next(at);
         }
         entries[at] = entry;
         attempts[at] = attempt;
+        holders[at] = holder;
     }
 
     /** Empties a place, and moves up those behind it that a search would not reach any more. */
@@ -132,22 +158,26 @@ public final class UnackedMessages {
             if ((at - wanted & entries.length - 1) >= (at - gap & entries.length - 1)) {
                 entries[gap] = entry;
                 attempts[gap] = attempts[at];
+                holders[gap] = holders[at];
                 gap = at;
             }
             at = next(at);
         }
         entries[gap] = null;
+        holders[gap] = null;
     }
 
     private void resize(int places) {
         @Nullable QueueEntry[] old = entries;
         int[] oldAttempts = attempts;
+        @Nullable DeliveryHolder[] oldHolders = holders;
+        holders = new DeliveryHolder[places];
         entries = new QueueEntry[places];
         attempts = new int[places];
         for (int i = 0; i < old.length; i++) {
             QueueEntry entry = old[i];
             if (entry != null) {
-                put(entry, oldAttempts[i]);
+                put(entry, oldAttempts[i], oldHolders[i]);
             }
         }
     }

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.port;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import java.util.List;
 
 /**
  * One leader of a queue, as an {@link Origin} that outlives it sees it. Calls from one loop take effect in order.
@@ -50,6 +51,12 @@ public interface LeaderPort extends QueuePort {
 
     /** Stops deliveries to a consumer whose lane broke. It stays subscribed, and active if it is, until it is replaced or closed. */
     void suspend(Loop from, long consumer);
+
+    /** Records the holder of deliveries that were fetched or claimed. Only on the leader's node. */
+    default void assign(Loop from, List<Delivery> deliveries, DeliveryHolder holder) {}
+
+    /** Settles all deliveries of a holder. Only on the leader's node. */
+    default void settleAll(Loop from, Settlement how, DeliveryHolder holder) {}
 
     /** The origin has resumed. Until it detaches, a remote leader may answer to its ledger, not to each publication. */
     default void attach(Loop from, PublishLedger ledger) {}

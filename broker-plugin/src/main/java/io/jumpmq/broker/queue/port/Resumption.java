@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.port;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What an origin brings to a leader: its consumers, the deliveries that they hold, and where its unanswered publishes may be.
@@ -47,8 +48,13 @@ public record Resumption(
     /**
      * {@linkplain LeaderPort#suspend Suspended} consumers, by this leader's numbers, and the unsettled deliveries of their lane. The
      * consumers leave without deleting an auto-delete queue. Deliveries that are claimed stay out; the others are released.
+     *
+     * @param deliveries those that the queue has not recorded under the holder
      */
-    public record Replaced(List<Long> consumers, List<Delivery> deliveries) {
-        public static final Replaced NOTHING = new Replaced(List.of(), List.of());
+    public record Replaced(
+            List<Long> consumers,
+            List<Delivery> deliveries,
+            @Nullable DeliveryHolder holder) {
+        public static final Replaced NOTHING = new Replaced(List.of(), List.of(), null);
     }
 }

@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue.port;
 
+import org.jspecify.annotations.Nullable;
+
 /** What is behind a consumer: told by its queue, on the loop that {@linkplain QueuePort#subscribe subscribed}. */
 public interface Subscriber {
     /** Why a queue serves a consumer no more. */
@@ -28,4 +30,9 @@ public interface Subscriber {
 
     /** Nothing more will be delivered. What was may still be settled, to no effect. */
     void cancelled(Cancellation why);
+
+    /** The holder of its deliveries; null if it returns them itself. Constant, and read on any thread. */
+    default @Nullable DeliveryHolder holder() {
+        return null;
+    }
 }
