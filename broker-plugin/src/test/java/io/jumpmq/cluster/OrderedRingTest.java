@@ -254,10 +254,9 @@ class OrderedRingTest {
         start(Map.of());
         moveTo("b");
         ack(consume("a"), "old");
-        node.broker()
-                .catalog()
-                .apply(new Change.QueueEpochRaised(
-                        VHOST, "b", node.vhost().queue("b").id(), 0));
+        Change loss =
+                new Change.QueueEpochRaised(VHOST, "b", node.vhost().queue("b").id(), 0);
+        node.broker().commands().loop().run(() -> node.broker().catalog().apply(loss));
         publish("new");
         for (int i = 0; i < 3; i++) {
             publisher.publish("key", "x".repeat(100_000));

@@ -1,0 +1,109 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.metrics.QueueEvent;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** An ordered ring whose keys move from queue a, on the node {@code leader}, to queue b on another. */
+class OrderedRingClusterTest extends ReplicationScenario {
+    private static final List<String> QUEUES = List.of("a", "b");
+    private static final long TIMEOUT_MILLIS = 10_000;
+
+    private final List<RingClient> clients = new ArrayList<>();
+
+    /** Leads the catalog, so a node that does not hear it lags. */
+    private ClusteredNode stable;
+
+    private ClusteredNode third;
+
+    private void start(String type) throws IOException {
+        cluster.start(3, node -> {});
+        stable = cluster.nodes().get(0);
+        leader = cluster.nodes().get(1);
+        third = cluster.nodes().get(2);
+        cluster.command(stable, RingCommands.declareRing(stable.broker(), TIMEOUT_MILLIS));
+        cluster.command(leader, RingCommands.declareQueue(leader.broker(), "a", Map.of("x-queue-type", type)));
+        cluster.command(stable, RingCommands.declareQueue(stable.broker(), "b", Map.of()));
+        cluster.command(stable, RingCommands.moveTo(QUEUES, "a"));
+        run(500);
+    }
+
+    private RingClient connect(ClusteredNode node) {
+        RingClient client = new RingClient(node.broker(), 6 * (clients.size() + 1)); // All on the first loop.
+        clients.add(client);
+        return client;
+    }
+
+    private void run(long millis) {
+        cluster.run(millis);
+        clients.forEach(RingClient::listen);
+    }
+
+    private void moveToB() {
+        var unused = cluster.ask(stable, RingCommands.moveTo(QUEUES, "b"));
+        cluster.await(
+                "the change", 1_000, () -> stable.broker().vhost().queue("a").epoch() > 0);
+        run(200);
+    }
+
+    @Test
+    void aNodeThatLagsRoutesAgainAndDelaysNoOtherExchange() throws IOException {
+        start("classic");
+        RingClient consumer = connect(stable).consume("b", 0);
+        RingClient publisher = connect(third);
+        faults.cut(stable, third);
+        moveToB();
+        publisher.publish("key", "1");
+        run(200);
+        publisher.publish("key", "2");
+        publisher.publish("", "a", "direct", 0);
+        run(200);
+        assertThat(publisher.confirmed.values()).containsExactly("direct");
+        faults.healNetwork();
+        run(3_000);
+        assertThat(consumer.held()).containsExactly("1", "2");
+    }
+
+    @Test
+    void aLostRefusalIsRepeatedAlthoughALaterPublishWasTaken() throws IOException {
+        start("quorum");
+        RingClient consumer = connect(stable).consume("b", 0);
+        RingClient publisher = connect(third);
+        publisher.publish("", "a", "first", 0);
+        RingClient losing = connect(stable).consume("a", 1);
+        run(300);
+        losing.ack();
+        faults.cut(stable, third);
+        moveToB();
+        faults.cut(leader, third);
+        publisher.publish("key", "refused");
+        publisher.publish("", "a", "taken", 0);
+        run(100);
+        faults.crash(leader);
+        faults.healNetwork();
+        run(8_000);
+        assertThat(publisher.confirmed).hasSize(3);
+        assertThat(consumer.held()).containsExactly("refused");
+    }
+
+    @Test
+    void theGainingQueueTimesOutALosingQueueThatIsDown() throws IOException {
+        start("classic");
+        List<QueueEvent> events = new ArrayList<>();
+        stable.broker().broker().queues().reportTo((queue, event) -> events.add(event));
+        RingClient consumer = connect(stable).consume("b", 0);
+        faults.crash(leader);
+        moveToB();
+        connect(third).publish("key", "new");
+        run(TIMEOUT_MILLIS - 1_000);
+        assertThat(consumer.held()).isEmpty();
+        run(2_000);
+        assertThat(consumer.held()).containsExactly("new");
+        assertThat(events).containsExactly(new QueueEvent.DrainTimedOut(RingClient.RING, "a", TIMEOUT_MILLIS, true));
+    }
+}

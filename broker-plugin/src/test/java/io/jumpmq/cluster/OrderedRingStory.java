@@ -1,0 +1,231 @@
+package io.jumpmq.cluster;
+
+import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.simulation.SimulatedNetwork;
+import io.jumpmq.simulation.Story;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * One seed's story of an ordered ring on three whole brokers. Its weights change while clients of all nodes publish,
+ * consume and requeue, and nodes crash, lag and are partitioned. In the end every confirmed message must have been
+ * processed, for the first time, after all earlier ones of its channel and key, and no queue may still wait.
+ */
+final class OrderedRingStory extends Story {
+    private static final List<String> QUEUES = List.of("a", "b", "c", "d");
+    private static final int STEPS = 60;
+    private static final int KEYS = 3;
+    private static final int MAX_UNANSWERED = 12;
+    private static final int MAX_BACKLOG = 60;
+
+    private final ReplicatedCluster cluster;
+    private final List<RingClient> allPublishers = new ArrayList<>();
+    private final Map<ClusteredNode, RingClient> publishers = new LinkedHashMap<>();
+    private final Map<String, NodeId> leaders = new HashMap<>();
+    private final Map<RingClient, String> consumers = new LinkedHashMap<>();
+
+    /** The place of each message in the order of first processing. A message is its key, a space and a number. */
+    private final Map<String, Integer> processed = new HashMap<>();
+
+    /** Its consumers process nothing. */
+    private String slowQueue = "";
+
+    private int connections;
+    private int published;
+
+    OrderedRingStory(long seed) {
+        super(seed);
+        cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
+    }
+
+    @Override
+    protected void run() throws IOException {
+        declare();
+        for (int i = 0; i < STEPS; i++) {
+            step(pick(cluster.nodes()), pick(cluster.nodes()));
+            for (int ticks = random.nextInt(oneIn(10) ? 150 : 10); ticks > 0; ticks--) {
+                publish();
+                consume();
+                cluster.tick(oneIn(3) ? 1 : ReplicatedCluster.TICK_MILLIS);
+            }
+            cluster.brokers.runPartly(random.nextInt(40));
+        }
+        cluster.faults.healAll();
+        slowQueue = "";
+        cluster.await("all messages are processed, and all gates are open", () -> {
+            consume();
+            return isFinished();
+        });
+        allPublishers.forEach(this::checkOrder);
+    }
+
+    private void declare() throws IOException {
+        cluster.start(3, node -> {});
+        cluster.brokers.network().faults(new SimulatedNetwork.Faults(pick(List.of(0, 5, 30)), 0, 0));
+        ClusteredNode first = cluster.nodes().get(0);
+        cluster.command(first, RingCommands.declareRing(first.broker(), 0));
+        for (String queue : QUEUES) {
+            Map<String, Object> arguments = new HashMap<>();
+            arguments.put(oneIn(2) ? "x-elastic" : "x-single-active-consumer", true);
+            arguments.putAll(oneIn(3) ? Map.of() : Map.of("x-queue-type", "quorum", "x-delivery-limit", -1));
+            ClusteredNode home = pick(cluster.nodes());
+            cluster.command(home, RingCommands.declareQueue(home.broker(), queue, arguments));
+        }
+        cluster.command(first, RingCommands.setWeights(QUEUES, queue -> 1));
+        cluster.run(500);
+    }
+
+    private void step(ClusteredNode node, ClusteredNode other) throws IOException {
+        if (!node.hasBegun() || oneIn(8)) {
+            cluster.faults.healExcept(List.of());
+            return;
+        }
+        countNewLeaders(node);
+        switch (random.nextInt(24)) {
+            case 0 -> crash(node);
+            case 1 -> cluster.faults.isolate(node);
+            case 2 -> cluster.faults.cut(node, other);
+            case 3 -> cluster.faults.breakLanes(node, other);
+            case 4 -> ask(node, new Command.TransferLead(VHOST, pick(QUEUES), other.id()));
+            case 5 -> ask(node, new Command.MoveQueue(VHOST, pick(QUEUES), other.id()));
+            case 6 -> node.broker().pageOut();
+            case 7 -> node.broker().stallDisk(random.nextInt(300));
+            case 8, 9 ->
+                cluster.faults.stall(node, node.broker().broker().commands().loop(), random.nextInt(600));
+            case 10, 11 -> cluster.faults.stall(node, pick(node.broker().loops()), random.nextInt(300));
+            case 12, 13, 14 -> slowQueue = pick(QUEUES);
+            default -> {
+                for (int i = random.nextInt(2); i >= 0; i--) {
+                    changeRing(node);
+                }
+            }
+        }
+    }
+
+    private void countNewLeaders(ClusteredNode node) {
+        for (QueueRecord queue : node.broker().vhost().queues()) {
+            NodeId before = leaders.put(queue.name(), queue.home().node());
+            if (before != null
+                    && !before.equals(queue.home().node())
+                    && !node.broker().vhost().drains().awaitedBy(queue.id()).isEmpty()) {
+                counts.add("new leaders behind a gate");
+            }
+        }
+    }
+
+    private void crash(ClusteredNode node) {
+        clients().filter(client -> client.node == node.broker()).forEach(RingClient::close);
+        cluster.faults.crash(node);
+    }
+
+    private void changeRing(ClusteredNode node) {
+        String kept = pick(QUEUES);
+        counts.add("ring changes");
+        ask(
+                node,
+                oneIn(2)
+                        ? RingCommands.moveTo(QUEUES, kept)
+                        : RingCommands.setWeights(QUEUES, queue -> random.nextInt(queue.equals(kept) ? 1 : 0, 3)));
+    }
+
+    private void ask(ClusteredNode node, Command command) {
+        var unused = cluster.ask(node, command);
+    }
+
+    private Stream<RingClient> clients() {
+        return Stream.concat(publishers.values().stream(), consumers.keySet().stream());
+    }
+
+    private void publish() {
+        for (ClusteredNode node : cluster.nodes()) {
+            RingClient publisher = publishers.get(node);
+            if (publisher == null && node.hasBegun()) {
+                publishers.put(node, new RingClient(node.broker(), ++connections));
+                allPublishers.add(publishers.get(node));
+            } else if (publisher != null
+                    && publisher.unanswered() < MAX_UNANSWERED
+                    && oneIn(published - processed.size() < MAX_BACKLOG ? 3 : 15)) {
+                String key = "k" + random.nextInt(KEYS);
+                publisher.publish(key, key + " " + ++published);
+            }
+        }
+    }
+
+    /** Each queue has two consumers. They take one message at a time, so that a requeue reorders none. */
+    private void consume() {
+        clients().filter(RingClient::isOpen).forEach(RingClient::listen);
+        publishers.values().removeIf(client -> !client.isOpen());
+        consumers.keySet().removeIf(client -> !client.isOpen());
+        String wanted = pick(QUEUES);
+        ClusteredNode node = pick(cluster.nodes());
+        if (node.hasBegun() && Collections.frequency(consumers.values(), wanted) < 2) {
+            consumers.put(new RingClient(node.broker(), ++connections).consume(wanted, 1), wanted);
+        }
+        consumers.forEach((consumer, queue) -> {
+            if (consumer.held().isEmpty() || queue.equals(slowQueue)) {
+                return;
+            } else if (oneIn(8)) {
+                counts.add("requeues");
+                consumer.requeue();
+            } else {
+                String message = consumer.ack();
+                cluster.trace(queue + " processes " + message);
+                processed.putIfAbsent(message, processed.size());
+            }
+        });
+    }
+
+    private boolean isFinished() {
+        return publishers.values().stream().allMatch(publisher -> publisher.unanswered() == 0)
+                && unprocessed().findAny().isEmpty()
+                && cluster.nodes().stream()
+                        .allMatch(node -> node.hasBegun()
+                                && node.broker().vhost().drains().all().isEmpty());
+    }
+
+    private Stream<String> unprocessed() {
+        return allPublishers.stream()
+                .flatMap(publisher -> publisher.confirmed.values().stream())
+                .filter(message -> !processed.containsKey(message));
+    }
+
+    private void checkOrder(RingClient publisher) {
+        Map<String, String> lastByKey = new HashMap<>();
+        for (String message : publisher.confirmed.values()) {
+            counts.add("confirms");
+            String earlier = lastByKey.put(message.substring(0, message.indexOf(' ')), message);
+            assertThat(processed.getOrDefault(earlier, -1))
+                    .as("%s has overtaken %s", message, earlier)
+                    .isLessThan(processed.get(message));
+        }
+    }
+
+    @Override
+    protected String describe() {
+        return cluster.describe() + "\nunprocessed: " + unprocessed().limit(10).toList() + "\nfirst drains: "
+                + cluster.nodes().stream()
+                        .filter(ClusteredNode::hasBegun)
+                        .flatMap(node ->
+                                node.broker().vhost().drains().all().stream().limit(1))
+                        .toList();
+    }
+
+    private <T> T pick(List<T> all) {
+        return all.get(random.nextInt(all.size()));
+    }
+
+    private boolean oneIn(int times) {
+        return random.nextInt(times) == 0;
+    }
+}
