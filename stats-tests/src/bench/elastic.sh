@@ -2,7 +2,7 @@
 # An elastic queue beside a plain queue and beside a ring of 48 queues, on one node with a heap of 512 MB. For Linux.
 #
 #   [ROUNDS=5] [DURATION=5] [KEYS=100000] [BACKLOG=10000000] [BACKLOG_BYTES=100] [MEMBERS=1000] \
-#       elastic.sh [rate] [movement] [stall] [reassign] [parked]
+#       elastic.sh [rate] [movement] [stall] [reassign] [parked] [balance]
 #
 # Without arguments it runs all parts.
 # shellcheck disable=SC2154 # brokers.sh sets the variables.
@@ -10,11 +10,11 @@ rounds=${ROUNDS:-5}
 seconds=${DURATION:-5}
 keys=${KEYS:-100000}
 backlog=("${BACKLOG:-10000000}" "${BACKLOG_BYTES:-100}")
-[ $# -gt 0 ] || set -- rate movement stall reassign parked
+[ $# -gt 0 ] || set -- rate movement stall reassign parked balance
 for part; do
     case $part in
-        rate | movement | stall | reassign | parked) ;;
-        *) echo "usage: $0 [rate] [movement] [stall] [reassign] [parked]" >&2 && exit 2 ;;
+        rate | movement | stall | reassign | parked | balance) ;;
+        *) echo "usage: $0 [rate] [movement] [stall] [reassign] [parked] [balance]" >&2 && exit 2 ;;
     esac
 done
 # shellcheck source=/dev/null
@@ -63,6 +63,8 @@ load() {
     case $1 in
         plain) measure "$alone" "$2" -t fanout -e "$name" -u "$name" -y 12 ;;
         elastic) measure "$alone" "$2" -t fanout -e "$name" -u "$name" -y 12 --queue-args x-elastic=true ;;
+        keys | load | free)
+            measure "$alone" "$2" -t fanout -e "$name" -u "$name" -y 12 --queue-args "x-elastic=true,x-balance=$1" ;;
         ring) measure "$alone" "$2" -t x-consistent-hash -e "$name" --queue-pattern "$name-%d" --queue-pattern-to 48 -y 48 ;;
         stalled) measure "$second" "$2" -p -e stall -u stall -y 11 ;;
         parked-few) measure "$second" "$2" -p -e parked -u parked -y 12 ;;
@@ -76,6 +78,15 @@ rate() {
     echo "plain: $(spread '$1 / 1000' plain) thousand messages a second, $(spread '$2' plain) µs of CPU each"
     for kind in elastic ring; do
         echo "$kind: $(spread '$1 / $3' "$kind" plain) times that rate, $(spread '$2 / $4' "$kind" plain) times that CPU"
+    done
+}
+
+# shellcheck disable=SC2016 # The expressions are awk's.
+balance() {
+    alternate keys load free
+    echo "x-balance=keys: $(spread '$2' keys) µs of CPU for each message"
+    for kind in load free; do
+        echo "x-balance=$kind: $(spread '$2 / $4' "$kind" keys) times that CPU"
     done
 }
 

@@ -127,7 +127,7 @@ groups:
           severity: warning
         annotations:
           summary: "Keys of queue {{ $labels.queue }} in {{ $labels.vhost }} have kept moving for half an hour"
-          description: "A consumer may be restarting in a loop. The log category elastic names the cause of each move."
+          description: "A consumer may be restarting in a loop. The log category elastic names each change of members. With x-balance=load, hot keys may keep changing."
       - alert: JumpMqHandOverWaits
         expr: max by (job, vhost, queue) (jumpmq_elastic_longest_wait_seconds) > 120
         labels:

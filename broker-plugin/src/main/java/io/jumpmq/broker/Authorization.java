@@ -32,9 +32,13 @@ public record Authorization(
         return new Authorization(vhost, user.name(), user instanceof User ? catalog.user(user.name()) : user);
     }
 
+    public boolean allows(Operation operation, String resource) {
+        return user != null && user.allows(vhost.name(), operation, resource);
+    }
+
     /** Lets the user do this to what has this name. */
     public void require(Operation operation, String kind, String resource) {
-        if (user == null || !user.allows(vhost.name(), operation, resource)) {
+        if (!allows(operation, resource)) {
             throw new AmqpException(
                     ReplyCode.ACCESS_REFUSED,
                     "access to " + kind + " '" + resource + "' in vhost '" + vhost.name() + "' refused for user '"

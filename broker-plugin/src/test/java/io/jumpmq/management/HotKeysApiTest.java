@@ -62,6 +62,20 @@ class HotKeysApiTest {
     }
 
     @Test
+    void theNamesOfKeysNeedReadPermission() throws Exception {
+        scene("load").close();
+        String name = Api.unique("monitor");
+        api.put("users/" + name, "{\"password\":\"secret\",\"tags\":\"monitoring\"}");
+        api.put("permissions/%2f/" + name, "{\"configure\":\"\",\"write\":\"\",\"read\":\"\"}");
+        JsonNode all = api.as(name, "secret")
+                .get("queues/%2f/" + queue + "/members")
+                .expect(200)
+                .json();
+        api.delete("users/" + name).expect(204);
+        assertThat(all.at("/hot_keys/0/key").asText()).isEqualTo("(hidden)");
+    }
+
+    @Test
     void aFreeQueueHasNoOwnersAndMovesNothing() throws Exception {
         try (ElasticScene scene = scene("free")) {
             scene.join("c", 10_000);

@@ -116,7 +116,8 @@ final class MemberDocuments {
 
     private static Map<String, @Nullable Object> key(HotKey hot) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("key", new String(hot.key(), UTF_8));
+        byte[] key = hot.key();
+        map.put("key", key == null ? "(hidden)" : new String(key, UTF_8));
         map.put("share", hot.share());
         map.put("bucket", hot.bucket());
         return map;

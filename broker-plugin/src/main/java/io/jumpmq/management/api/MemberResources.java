@@ -56,9 +56,8 @@ public final class MemberResources {
     }
 
     private Function<Call, Answer> onLeader(String name, Question question) {
-        Function<Call, Answer> anywhere = leaders.route(
-                name,
-                (call, queue) -> Answer.of(question.answer(call, queue, leaders.ask(queue, QueueLeader::snapshot))));
+        Function<Call, Answer> anywhere =
+                leaders.route(name, (call, queue) -> Answer.of(question.answer(call, queue, snapshot(call, queue))));
         return call -> {
             elasticQueue(call);
             if (call.body().length > MAX_QUESTION_BYTES) {
@@ -66,6 +65,11 @@ public final class MemberResources {
             }
             return anywhere.apply(call);
         };
+    }
+
+    private ElasticSnapshot snapshot(Call call, QueueRecord queue) {
+        ElasticSnapshot now = leaders.ask(queue, QueueLeader::snapshot);
+        return call.authorization(call.visibleVhost()).allows(Operation.READ, queue.name()) ? now : now.withoutKeys();
     }
 
     private static QueueRecord elasticQueue(Call call) {

@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.ring.Traffic;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How an elastic queue's recent messages are spread. The measurement starts when its leader does.
@@ -16,10 +17,10 @@ public record ElasticLoad(Balance balance, Traffic traffic, Map<String, Double> 
     /**
      * A key with a large share of the messages.
      *
-     * @param key its first 254 bytes
+     * @param key its first 256 bytes; null if the user may not read it
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    public record HotKey(byte[] key, int bucket, double share) {}
+    public record HotKey(byte @Nullable [] key, int bucket, double share) {}
 
     public boolean hasOwners() {
         return balance != Balance.FREE;

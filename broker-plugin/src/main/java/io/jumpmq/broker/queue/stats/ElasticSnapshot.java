@@ -97,6 +97,19 @@ public record ElasticSnapshot(
         return targets;
     }
 
+    /** The same for a user who may not read the queue's messages: the hot keys have no names. */
+    public ElasticSnapshot withoutKeys() {
+        List<ElasticLoad.HotKey> unnamed = load.hotKeys().stream()
+                .map(hot -> new ElasticLoad.HotKey(null, hot.bucket(), hot.share()))
+                .toList();
+        return new ElasticSnapshot(
+                assignment,
+                members,
+                buckets,
+                figures,
+                new ElasticLoad(load.balance(), load.traffic(), load.byMember(), unnamed));
+    }
+
     /** The buckets that wait for a hand-over, the longest wait first. */
     public List<Bucket> waiting() {
         return buckets.stream()
