@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The commands that load a broker, on one in this process. */
@@ -138,7 +139,7 @@ class LoadCommandsTest {
 
     @Test
     void theDemoSeesWhatWasPredicted() throws Exception {
-        Result result = run("demo", "--uri", broker.uri(), "--messages", "20000", "--format", "json");
+        Result result = run("demo", "ring", "--uri", broker.uri(), "--messages", "20000", "--format", "json");
         assertThat(result.code()).as(result.out() + result.err()).isZero();
         JsonNode json = new ObjectMapper().readTree(result.out());
         assertThat(json.get("steps")).hasSize(4);
@@ -166,8 +167,21 @@ class LoadCommandsTest {
     }
 
     @Test
+    @Tag("slow")
+    void theWholeDemoShowsOrderAndBalanceBeforeAndAfter() throws Exception {
+        Result result = run("demo", "--uri", broker.uri(), "--messages", "3000", "--format", "json");
+        assertThat(result.code()).as(result.out() + result.err()).isZero();
+        JsonNode json = new ObjectMapper().readTree(result.out());
+        assertThat(json.get("steps")).hasSize(4);
+        assertThat(json.at("/ordered/out_of_order_before").asInt()).isPositive();
+        assertThat(json.at("/ordered/out_of_order_after").asInt(-1)).isZero();
+        assertThat(json.at("/balance/busiest_before").asDouble()).isGreaterThan(1.4);
+        assertThat(json.at("/balance/busiest_after").asDouble()).isBetween(1.0, 1.15);
+    }
+
+    @Test
     void theDemoDrawsBarsForPeople() {
-        Result result = run("demo", "--uri", broker.uri(), "--messages", "3000");
+        Result result = run("demo", "ring", "--uri", broker.uri(), "--messages", "3000");
         assertThat(result.out())
                 .contains("queue-5 joins with weight 2", "keys that move: predicted 25.00 %", "█")
                 .doesNotContain("\u001b");

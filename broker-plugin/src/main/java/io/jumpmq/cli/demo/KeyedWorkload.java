@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A temporary queue with numbered consumers, for {@link ElasticDemo}. It records which consumer processes each key, and
+ * A temporary queue with numbered consumers. It records which consumer processes each key, and
  * which keys are processed out of order. One thread drives it; the client's threads deliver.
  */
 final class KeyedWorkload {
@@ -133,6 +133,7 @@ final class KeyedWorkload {
         }
         if (!processed.get(number)) {
             processed.set(number);
+            worker.processed++;
             window.release();
         }
     }
@@ -149,10 +150,19 @@ final class KeyedWorkload {
         return count;
     }
 
+    /** How many messages a consumer has processed since the last call. */
+    synchronized int takeProcessedBy(int consumer) {
+        Worker worker = Objects.requireNonNull(workers.get(consumer));
+        int count = worker.processed;
+        worker.processed = 0;
+        return count;
+    }
+
     private static final class Worker {
         final int number;
         final Channel channel;
         boolean hasCrashed;
+        int processed;
 
         Worker(int number, Channel channel) {
             this.number = number;

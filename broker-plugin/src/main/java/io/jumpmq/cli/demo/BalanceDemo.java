@@ -1,0 +1,120 @@
+package io.jumpmq.cli.demo;
+
+import com.rabbitmq.client.Connection;
+import io.jumpmq.cli.ring.RingReport;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/**
+ * {@code jumpmq demo balance}: an elastic queue with {@code x-balance=load} gets the same uneven sample of messages
+ * again and again. The broker measures for ten seconds before it moves a bucket, so the first sample shows the load
+ * without balancing, and other demonstrations can run in the meantime.
+ */
+final class BalanceDemo {
+    private static final int CONSUMERS = 12;
+    private static final int KEYS = 1_000;
+    private static final int HOTTEST_KEY_MESSAGES = 600;
+    private static final double ZIPF_EXPONENT = 0.8;
+    private static final double EVEN = 1.15;
+    private static final long PAUSE_MILLIS = 500;
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+    private final KeyedWorkload workload;
+
+    /** The key of each message. */
+    private final List<Integer> sample = new ArrayList<>();
+
+    private final double[] before;
+
+    /** Declares the queue and sends the first sample. */
+    BalanceDemo(Connection connection) throws IOException, InterruptedException, TimeoutException {
+        for (int key = 0; key < KEYS; key++) {
+            sample.addAll(Collections.nCopies((int) (HOTTEST_KEY_MESSAGES / Math.pow(key + 1, ZIPF_EXPONENT)), key));
+        }
+        Collections.shuffle(sample, new Random(0));
+        workload = new KeyedWorkload(
+                connection,
+                Map.of("x-elastic", true, "x-balance", "load", "x-hash-header", KeyedWorkload.KEY_HEADER),
+                KEYS);
+        for (int consumer = 1; consumer <= CONSUMERS; consumer++) {
+            workload.join(consumer);
+        }
+        before = measure();
+    }
+
+    /** Sends samples until the load is even. Good if that happens in time, with every key in order. */
+    Finding finish(Consumer<String> say) throws IOException, InterruptedException, TimeoutException {
+        say.accept(String.format(
+                Locale.ROOT,
+                "%nx-balance=load: %d consumers of an elastic queue, %,d keys, the hottest with %.1f %% of the messages%n",
+                CONSUMERS,
+                KEYS,
+                100.0 * HOTTEST_KEY_MESSAGES / sample.size()));
+        say.accept("  the broker measures the load for about 10 s, then moves buckets\n");
+        long deadline = System.nanoTime() + TIMEOUT_NANOS;
+        while (max(measure()) > EVEN && System.nanoTime() - deadline < 0) {
+            Thread.sleep(PAUSE_MILLIS);
+        }
+        double[] after = measure(); // The last sample may have begun before the move.
+        int outOfOrder = workload.takeKeysOutOfOrder();
+        say.accept(chart(after));
+        say.accept(String.format(
+                Locale.ROOT,
+                "  busiest consumer: %.2f times the mean before, %.2f after; %d keys out of order%n",
+                max(before),
+                max(after),
+                outOfOrder));
+        return new Finding(
+                max(after) <= EVEN && outOfOrder == 0,
+                "The elastic queue evened out the load.",
+                Map.of(
+                        "balance",
+                        Map.of(
+                                "busiest_before",
+                                max(before),
+                                "busiest_after",
+                                max(after),
+                                "keys_out_of_order",
+                                outOfOrder)));
+    }
+
+    /** Sends the sample, and returns each consumer's messages as a multiple of the mean. */
+    private double[] measure() throws IOException, InterruptedException, TimeoutException {
+        for (int key : sample) {
+            workload.publish(key, key + 1, 1);
+        }
+        workload.awaitProcessed();
+        return IntStream.rangeClosed(1, CONSUMERS)
+                .mapToDouble(consumer -> (double) workload.takeProcessedBy(consumer) * CONSUMERS / sample.size())
+                .toArray();
+    }
+
+    private String chart(double[] after) {
+        StringBuilder text = new StringBuilder(String.format("  %-9s  %-35s  %s%n", "", "before", "after"));
+        for (int i = 0; i < CONSUMERS; i++) {
+            text.append(String.format(
+                    Locale.ROOT,
+                    "  %-9s  %.2f %-30s  %.2f %s%n",
+                    KeyedWorkload.name(i + 1),
+                    before[i],
+                    RingReport.bar(before[i] / max(before)),
+                    after[i],
+                    RingReport.bar(after[i] / max(before))));
+        }
+        return text.toString();
+    }
+
+    private static double max(double[] loads) {
+        return Arrays.stream(loads).max().orElseThrow();
+    }
+}
