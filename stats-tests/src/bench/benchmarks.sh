@@ -9,7 +9,7 @@
 #     scale         JumpMQ with ten times the queues, connections and backlog
 #     render        measures nothing
 #   These parts keep their output in results/PART.txt:
-#     elastic, replica, routers, delayed, ring
+#     elastic, replica, routers, ordered, delayed, ring
 #
 #   RABBITMQ_HOME      the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH
 #   JUMPMQ             the launcher to measure (default: this checkout's)
@@ -46,6 +46,7 @@ script() {
             ;;
         replica) "$here/catch-up.sh" 10 ${REPLICA_DIRECTORY:+"$REPLICA_DIRECTORY"} ;;
         routers) for figure in memory cpu spread; do "$here/routers.sh" $figure; done ;;
+        ordered) for nodes in 1 3; do NODES=$nodes "$here/ordered.sh"; done ;;
         delayed) "$here/delayed.sh" 5000000 170 ;;
         ring)
             jmh "RouteBenchmark.(route|bucket) -f 1 -wi 2 -prof gc"
@@ -87,7 +88,7 @@ scripted=()
 for part; do
     case $part in
         single | tls | quorum | scale) measured+=("$part") ;;
-        elastic | replica | routers | delayed | ring) scripted+=("$part") ;;
+        elastic | replica | routers | ordered | delayed | ring) scripted+=("$part") ;;
         render) ;;
         *) usage ;;
     esac
