@@ -159,7 +159,7 @@ const scenarios = {
     await page.screenshot({path: path.join(shots, 'ordered-preview.png')});
     await page.getByRole('button', {name: 'Apply'}).click();
     const waits = page.getByRole('table', {name: 'Waits between queues'});
-    await waits.getByRole('link', {name: destination}).waitFor();
+    await waits.getByRole('link', {name: destination}).hover();
     await page.screenshot({path: path.join(shots, 'ordered-waits.png')});
 
     await page.getByRole('button', {name: 'Release…'}).click();

@@ -101,6 +101,7 @@ class ExitCodesTest {
                         "ring diff --exchange orders " + ring,
                         "ring check orders",
                         "ring drain orders q1",
+                        "ring release orders",
                         "ring export orders",
                         "ring import orders " + ring,
                         "ring history orders",

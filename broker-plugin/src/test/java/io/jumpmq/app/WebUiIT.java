@@ -103,6 +103,11 @@ class WebUiIT {
     }
 
     @Test
+    void previewsHotKeysAndReleasesAnOrderedRing() throws Exception {
+        play("ordered");
+    }
+
+    @Test
     void showsWhatIsDownWhenANodeIs() throws Exception {
         List<JumpMq> nodes = EmbeddedCluster.start(
                 3,

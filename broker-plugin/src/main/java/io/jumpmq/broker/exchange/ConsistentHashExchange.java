@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +100,7 @@ public final class ConsistentHashExchange implements ExchangeType {
         private final Map<Destination, RingMember> members = new HashMap<>();
 
         private final EpochCounter unroutable = new EpochCounter();
+        private final LongAdder timeouts = new LongAdder();
         private final KeySample keys = new KeySample();
         private final HotKeys hotKeys = new HotKeys();
         private final RingHistory history = new RingHistory();
@@ -117,6 +119,11 @@ public final class ConsistentHashExchange implements ExchangeType {
         /** Messages that came while the ring was empty. */
         public EpochCounter unroutable() {
             return unroutable;
+        }
+
+        /** The waits after ordered changes that this node has ended by their timeout. */
+        public LongAdder timeouts() {
+            return timeouts;
         }
 
         /** Which keys have come. */

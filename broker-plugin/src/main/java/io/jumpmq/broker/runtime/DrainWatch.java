@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingOrdering;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.port.QueueReply;
@@ -17,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ends {@linkplain Drain drains} for a queue's leader: its own when they finish or stall, and those that it waits for when
@@ -191,14 +193,24 @@ final class DrainWatch {
         long timeout = timeoutMillis(drain);
         if (timeout > 0 && clock - since >= timeout && !drains.isChained(drain)) {
             QueueEvent event = new QueueEvent.DrainTimedOut(drain.exchange(), drain.queue(), timeout, isUnreachable);
-            propose(end(drain), () -> context.queues().report(queue, event));
+            propose(end(drain), () -> {
+                context.queues().report(queue, event);
+                ExchangeRecord ring = ring(drain);
+                if (ring != null && ring.router() instanceof ConsistentHashRouter router) {
+                    router.timeouts().increment();
+                }
+            });
         }
+    }
+
+    private @Nullable ExchangeRecord ring(Drain drain) {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        return vhost == null ? null : vhost.exchange(drain.exchange());
     }
 
     /** A drain outlasts its ring's deletion, and the policy that made the ring ordered. */
     private long timeoutMillis(Drain drain) {
-        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
-        ExchangeRecord ring = vhost == null ? null : vhost.exchange(drain.exchange());
+        ExchangeRecord ring = ring(drain);
         RingOrdering ordering = ring == null ? null : ring.ordering();
         return (ordering == null ? RingOrdering.DEFAULT : ordering).timeoutMillis();
     }

@@ -126,6 +126,12 @@ final class LiveRing {
         client.put(ManagementClient.path("rings", vhost, exchange) + "?if_epoch=" + ifEpoch, file);
     }
 
+    /** Ends the waits of an ordered ring. */
+    JsonNode release() {
+        document(); // Explains a missing exchange, or a broker without rings.
+        return client.post(path("release"), Map.of());
+    }
+
     /** How many messages a queue has, ready and unacknowledged. */
     long messages(String queue) {
         JsonNode told = get(

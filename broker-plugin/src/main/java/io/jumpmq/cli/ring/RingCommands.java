@@ -22,6 +22,7 @@ public final class RingCommands {
                 .addSubcommand(new RingDiffCommand(console))
                 .addSubcommand(new RingCheckCommand(console))
                 .addSubcommand(new RingDrainCommand(console))
+                .addSubcommand(new RingReleaseCommand(console))
                 .addSubcommand(new RingExportCommand(console))
                 .addSubcommand(new RingImportCommand(console))
                 .addSubcommand(new RingHistoryCommand(console));

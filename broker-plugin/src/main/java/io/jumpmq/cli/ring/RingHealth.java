@@ -26,8 +26,19 @@ final class RingHealth {
     static final RingHealth UNKNOWN = new RingHealth(MissingNode.getInstance(), List.of());
 
     private static final int MAX_NAMES = 5;
-    private static final List<String> OF_RING =
-            List.of("down_share", "unanswered_nodes", "routed", "unroutable", "verdict", "p_value", "hot_keys");
+    private static final List<String> OF_RING = List.of(
+            "down_share",
+            "unanswered_nodes",
+            "routed",
+            "unroutable",
+            "verdict",
+            "p_value",
+            "hot_keys",
+            "ordered",
+            "ordered_timeout",
+            "waiting_queues",
+            "waits",
+            "waits_omitted");
     private static final List<String> OF_DESTINATION = List.of(
             "node",
             "state",
@@ -152,6 +163,10 @@ final class RingHealth {
 
     private static String cell(JsonNode value) {
         return value.isNull() ? "-" : RingReport.printable(value.asText());
+    }
+
+    String waits() {
+        return OrderReport.waits(ring);
     }
 
     /** The ring's message counts and hot keys; with {@code observed}, also those of each destination. */

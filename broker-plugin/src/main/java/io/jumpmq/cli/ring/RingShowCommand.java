@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Shows each destination's share of the keys, for an exchange or a ring file.",
             "For an exchange, also shows the node, state, backlog and consumers of each destination, the share of keys that is"
-                    + " down, and the message counts of the whole cluster."
+                    + " down, the waits of an ordered ring, and the message counts of the whole cluster."
         },
         mixinStandardHelpOptions = true)
 final class RingShowCommand implements Callable<Integer> {
@@ -72,7 +72,7 @@ final class RingShowCommand implements Callable<Integer> {
             health.addTo(json);
             console.print(Json.pretty(json));
         } else {
-            console.print(RingReport.show(title, state, health) + health.traffic(observed));
+            console.print(RingReport.show(title, state, health) + health.waits() + health.traffic(observed));
         }
     }
 }

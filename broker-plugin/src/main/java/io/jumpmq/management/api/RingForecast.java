@@ -5,12 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.ring.RingChange;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +58,7 @@ public final class RingForecast<D> {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("moved_message_share", status.path("distinct_keys").asLong() == 0 ? null : Math.min(1, moved));
         map.put("moved_hot_keys", movedKeys);
+        map.put("wait", status.path("ordered").asBoolean() ? longestWait() : null);
         map.put(
                 "unanswered_nodes",
                 status.path("unanswered_nodes")
@@ -61,6 +66,39 @@ public final class RingForecast<D> {
                         .map(JsonNode::asText)
                         .toList());
         return map;
+    }
+
+    /** The queue that loses keys and needs longest to settle its backlog; null if no key moves between queues. */
+    private @Nullable Map<String, @Nullable Object> longestWait() {
+        Set<String> losing = change.movement().flows().stream()
+                .filter(flow -> flow.to() != null)
+                .flatMap(flow -> Stream.ofNullable(flow.from()))
+                .map(names)
+                .collect(Collectors.toSet());
+        return status.path("destinations")
+                .valueStream()
+                .filter(queue -> queue.path("destination_type").asText().equals("queue"))
+                .filter(queue -> losing.contains(queue.path("destination").asText()))
+                .max(Comparator.<JsonNode>comparingDouble(RingForecast::secondsToSettle)
+                        .thenComparingLong(queue -> queue.path("messages").asLong()))
+                .map(this::waitFor)
+                .orElse(null);
+    }
+
+    private Map<String, @Nullable Object> waitFor(JsonNode queue) {
+        double seconds = secondsToSettle(queue);
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("queue", queue.path("destination").asText());
+        map.put("messages", queue.path("messages").numberValue());
+        map.put("seconds", Double.isFinite(seconds) ? seconds : null);
+        map.put("timeout", status.path("ordered_timeout").asLong());
+        return map;
+    }
+
+    /** Infinite for a queue that is down, or that has a backlog and settles nothing. */
+    private static double secondsToSettle(JsonNode queue) {
+        double messages = queue.path("messages").asDouble(Double.POSITIVE_INFINITY);
+        return messages == 0 ? 0 : messages / queue.path("settle_rate").asDouble();
     }
 
     /** A broker of an earlier release reports only the key's text. */

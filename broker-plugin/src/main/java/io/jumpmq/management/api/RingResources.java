@@ -44,17 +44,20 @@ final class RingResources {
 
     private final Node node;
     private final RingStatus status;
+    private final RingOrderResources order;
 
     /** What a ring is on each node. */
     private final Function<Call, List<ScatterGather.Part>> views;
 
     RingResources(Node node, ScatterGather gathering, QueueDocuments queues) {
         this.node = node;
-        this.status = new RingStatus(node, gathering, queues, RingResources::router);
+        this.order = new RingOrderResources(node, gathering);
+        this.status = new RingStatus(node, gathering, queues, order, RingResources::router);
         this.views = gathering.each("/rings/{vhost}/{exchange}/nodes", this::view);
     }
 
     void addTo(Routes routes) {
+        order.addTo(routes);
         String ring = "/rings/{vhost}/{exchange}";
         routes.get("/rings", call -> list(call, call.visibleVhosts()))
                 .get("/rings/{vhost}", call -> list(call, List.of(call.visibleVhost())))
@@ -123,6 +126,7 @@ final class RingResources {
             map.put("algorithm", state.algorithm().toString());
             map.putAll(RingDocuments.head(state));
             map.put("destinations", state.weights().size());
+            map.put("ordered", exchange.ordering() != null);
             map.put("down_share", reachability.downShare(state));
             return map;
         });

@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** How a ring is doing in the whole cluster: the state and backlog of its destinations, and how its traffic spreads. */
@@ -35,12 +36,19 @@ final class RingStatus {
 
     private final Node node;
     private final QueueDocuments queues;
+    private final RingOrderResources order;
     private final Function<Call, List<ScatterGather.Part>> counts;
 
     /** {@code router} finds the ring that a call is about. */
-    RingStatus(Node node, ScatterGather gathering, QueueDocuments queues, Function<Call, ConsistentHashRouter> router) {
+    RingStatus(
+            Node node,
+            ScatterGather gathering,
+            QueueDocuments queues,
+            RingOrderResources order,
+            Function<Call, ConsistentHashRouter> router) {
         this.node = node;
         this.queues = queues;
+        this.order = order;
         this.counts = gathering
                 .withRouters()
                 .each("traffic of a ring", call -> Answer.of(RingTraffic.part(router.apply(call))));
@@ -79,14 +87,17 @@ final class RingStatus {
         test(map, sampled, weights);
         map.put("destinations", destinations);
         map.putAll(keys(traffic, state));
+        map.putAll(order.document(plain));
         return map;
     }
 
-    /** A change, with what it does to the ring's traffic. */
+    /** A change, with what it does to the ring's traffic. Only an ordered ring's forecast needs the backlogs. */
     Map<String, @Nullable Object> change(Call call, RingChange<RingMember> change) {
         Call plain = call.withoutQuery().withoutBody();
         RingState<RingMember> before = change.before();
-        Map<String, @Nullable Object> status = keys(new RingTraffic(counts.apply(plain), before), before);
+        Map<String, @Nullable Object> status = RingOrderResources.ordering(call) == null
+                ? keys(new RingTraffic(counts.apply(plain), before), before)
+                : document(call, before);
         RingForecast<RingMember> forecast = new RingForecast<>(
                 change, Json.node(Json.text(status)), member -> Documents.name(member.destination()));
         Map<String, @Nullable Object> map = RingDocuments.change(change, new RingReachability(node));
@@ -121,10 +132,20 @@ final class RingStatus {
             Map<String, @Nullable Object> queue = documents.getOrDefault(member.destination(), Map.of());
             destination.put("state", queue.getOrDefault("state", destination.get("state")));
             BACKLOG.forEach(field -> destination.put(field, isDown(destination) ? null : queue.get(field)));
+            destination.put("settle_rate", settleRate(queue));
             destination.put(ReplicaDocuments.REPLICATION, queue.get(ReplicaDocuments.REPLICATION));
             all.add(destination);
         }
         return all;
+    }
+
+    /** Messages per second that consumers acknowledge, or take without acknowledgement. */
+    private static double settleRate(Map<String, @Nullable Object> queue) {
+        Map<String, @Nullable Object> statistics = Listing.map(queue.get("message_stats"));
+        return Stream.of("ack_details", "deliver_no_ack_details", "get_no_ack_details")
+                .mapToDouble(field ->
+                        Listing.map(statistics.get(field)).get("rate") instanceof Number rate ? rate.doubleValue() : 0)
+                .sum();
     }
 
     private static boolean isDown(Map<String, @Nullable Object> destination) {

@@ -31,7 +31,9 @@ final class RingMetrics {
         int left = MAX_MEMBERS;
         int omitted = 0;
         RingReachability reachability = new RingReachability(node);
+        RingOrderMetrics order = new RingOrderMetrics(node.broker(), families);
         for (VirtualHost vhost : node.broker().catalog().vhosts()) {
+            order.add(vhost);
             for (ExchangeRecord exchange : vhost.exchanges()) {
                 if (exchange.router() instanceof ConsistentHashRouter router) {
                     RingState<RingMember> state = router.state();

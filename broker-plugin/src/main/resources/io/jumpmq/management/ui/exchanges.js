@@ -66,6 +66,7 @@ function declareForm(view) {
         ["hash-property", "a property…"],
     ]);
     const hashedName = textInput({ placeholder: "order-id, message_id, …" });
+    const ordered = checkbox("Ordered: weight changes keep each key in order", {});
     const hashing = h(
         "fieldset",
         null,
@@ -73,6 +74,7 @@ function declareForm(view) {
         field("Algorithm", algorithm),
         field("Hash on", hashed),
         field("Header or property name", hashedName),
+        ordered.element,
     );
     const durable = checkbox("Durable", {});
     durable.input.checked = true;
@@ -98,6 +100,9 @@ function declareForm(view) {
             }
             if (type.value === HASHING && hashed.value !== "") {
                 all[hashed.value] = hashedName.value;
+            }
+            if (type.value === HASHING && ordered.input.checked) {
+                all["x-ordered"] = true;
             }
             await view.send("PUT", ["exchanges", vhost.value, name.value], {
                 body: {

@@ -4,13 +4,13 @@ import { h } from "./dom.js";
 import { percent } from "./format.js";
 import { incomplete } from "./outage.js";
 import { table } from "./parts.js";
+import { waitEstimate } from "./ring-order.js";
 
-const ROWS = 10;
+const ROWS = 5;
+const route = key => `${key.from ?? "(unroutable)"} → ${key.to ?? "(unroutable)"}`;
 const COLUMNS = [
-    { title: "Hot key", cell: key => h("code", null, key.key) },
+    { title: "Hot key", cell: key => [h("code", null, key.key), h("br"), h("small", null, route(key))] },
     { title: "Messages", numeric: true, cell: key => percent(key.share) },
-    { title: "From", cell: key => key.from ?? "(unroutable)" },
-    { title: "To", cell: key => key.to ?? "(unroutable)" },
 ];
 
 /** Continues a sentence about the share of keys; empty if the ring has had no traffic. */
@@ -19,15 +19,17 @@ export function withMessages(change) {
     return share === null ? "" : `, with about ${percent(share)} of the messages`;
 }
 
-/** The share of messages, and the hot keys that move. */
+/** The share of messages, the hot keys that move, and an ordered ring's wait. */
 export function forecast(preview) {
     const { moved_message_share: share, moved_hot_keys: keys } = preview;
     return h(
         "div",
-        { class: "forecast" },
-        share !== null && h("p", null, "The keys that move carry about ", h("b", null, percent(share)), " of the messages."),
+        null,
+        share !== null &&
+            h("p", null, "The keys that move carry about ", h("b", { class: "whole" }, percent(share)), " of the messages."),
         keys.length > 0 && table({ caption: "Hot keys that move", columns: COLUMNS, rows: keys.slice(0, ROWS) }),
         keys.length > ROWS && h("p", { class: "muted" }, `And ${keys.length - ROWS} more.`),
         incomplete(preview.unanswered_nodes),
+        preview.wait !== null && waitEstimate(preview.wait),
     );
 }

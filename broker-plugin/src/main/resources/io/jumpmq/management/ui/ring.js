@@ -8,6 +8,7 @@ import { ringReplicaBanner, ringReplicasCard } from "./replicas.js";
 import { keyOf, ringFigure, Tones } from "./ring-figure.js";
 import { forecast, withMessages } from "./ring-forecast.js";
 import { KeyTester, ringLocation } from "./ring-keys.js";
+import { waitsCard } from "./ring-order.js";
 import { ChangePlan } from "./ring-plan.js";
 import { WeightEditor } from "./ring-weights.js";
 import { exchangeHref, href } from "./routes.js";
@@ -17,6 +18,7 @@ const LIST_COLUMNS = [
     { title: "Virtual host", minor: true, cell: ring => ring.vhost },
     { title: "Keys down", numeric: true, cell: ring => (ring.down_share > 0 ? badge(percent(ring.down_share), "bad") : "none") },
     { title: "Algorithm", minor: true, cell: ring => ring.algorithm },
+    { title: "Ordered", minor: true, cell: ring => (ring.ordered ? "yes" : "no") },
     { title: "Destinations", numeric: true, cell: ring => count(ring.destinations) },
     { title: "Buckets", numeric: true, minor: true, cell: ring => count(ring.bucket_count) },
     { title: "Epoch", numeric: true, minor: true, cell: ring => String(ring.epoch) },
@@ -157,7 +159,7 @@ export function ringPage(view) {
             patch(
                 figure,
                 ringFigure({ ...state, tones, planned, mark, summary }),
-                h("p", { class: "muted" }, planned ? "Outer ring: current. Inner ring: after the change." : "Hover over a queue to see its buckets."),
+                h("p", { class: "muted" }, planned ? "Outer: now. Inner: after the change." : "Hover over a queue to see its buckets."),
             );
         }
     };
@@ -222,7 +224,7 @@ export function ringPage(view) {
         const outageChanged = state.ring?.down_share !== ring.down_share;
         state.ring = ring;
         ring.destinations.forEach(destination => tones.of(keyOf(destination)));
-        patch(banners, ringBanners(ring), ringReplicaBanner(ring));
+        patch(banners, ringBanners(ring), ringReplicaBanner(ring), waitsCard(view, ring));
         patch(replicas, ringReplicasCard(vhost, ring));
         editor.show(ring);
         draw();
@@ -230,6 +232,7 @@ export function ringPage(view) {
             identity,
             `${vhost} · ${ring.algorithm} · hashes the ${ring.hash_on} · epoch ${ring.epoch} · digest `,
             h("code", null, ring.digest),
+            ring.ordered && " · ordered",
         );
         patch(judged, verdict(ring));
         patch(nodes, agreement(views));

@@ -1,0 +1,87 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** The waits of an ordered ring, current and expected, as text. */
+final class OrderReport {
+    private static final int MAX_NAMES = 5;
+
+    private OrderReport() {}
+
+    /** From a ring's document; empty if it is not ordered and no queue waits. */
+    static String waits(JsonNode ring) {
+        StringBuilder text = new StringBuilder();
+        if (ring.path("ordered").asBoolean()) {
+            text.append("Changes keep each key in order. "
+                    + timeout(ring.path("ordered_timeout").asLong()));
+        }
+        for (JsonNode wait : ring.path("waits")) {
+            text.append(String.format(
+                    Locale.ROOT,
+                    "%s %s for %s to settle %s from before epoch %d%s%n",
+                    names(wait.path("queues")),
+                    wait.path("queues").size() == 1 ? "waits" : "wait",
+                    RingReport.printable(wait.path("waits_for").asText()),
+                    messages(wait),
+                    wait.path("epoch").asLong(),
+                    obstacle(wait)));
+        }
+        if (ring.path("waits_omitted").asInt() > 0) {
+            text.append("and " + ring.path("waits_omitted") + " more waits\n");
+        }
+        if (!ring.path("waits").isEmpty()) {
+            text.append("'jumpmq ring release' ends the waits, but moved keys may then be processed out of order.\n");
+        }
+        return text.isEmpty() ? "" : "\n" + text;
+    }
+
+    private static String obstacle(JsonNode wait) {
+        if (wait.path("chained").asBoolean()) {
+            return "; it waits for an earlier change";
+        }
+        return wait.hasNonNull("messages") ? "" : "; it is unreachable";
+    }
+
+    /** From the {@code wait} of a preview; empty if there is none. */
+    static String estimate(JsonNode wait) {
+        if (!wait.isObject()) {
+            return "";
+        }
+        String pause = "The ring is ordered: queues that gain keys pause ";
+        String until = "until " + RingReport.printable(wait.path("queue").asText()) + " has settled " + messages(wait);
+        if (!wait.hasNonNull("seconds")) {
+            String cause = wait.hasNonNull("messages") ? "has settled nothing recently" : "is down";
+            return pause + until + ".\nThat queue " + cause + ". "
+                    + timeout(wait.path("timeout").asLong());
+        }
+        double seconds = wait.path("seconds").asDouble();
+        return pause
+                + (seconds < 1
+                        ? "for less than a second"
+                        : String.format(Locale.ROOT, "for about %,.0f s, %s", seconds, until))
+                + ".\n";
+    }
+
+    private static String messages(JsonNode wait) {
+        long count = wait.path("messages").asLong();
+        return wait.hasNonNull("messages")
+                ? String.format(Locale.ROOT, "%,d message%s", count, count == 1 ? "" : "s")
+                : "its messages";
+    }
+
+    private static String timeout(long millis) {
+        return millis == 0
+                ? "Waits have no timeout.\n"
+                : String.format(Locale.ROOT, "A wait times out after %,d ms without progress.%n", millis);
+    }
+
+    /** The first of some queues. */
+    static String names(JsonNode queues) {
+        String first =
+                queues.valueStream().limit(MAX_NAMES).map(JsonNode::asText).collect(Collectors.joining(", "));
+        return RingReport.printable(first)
+                + (queues.size() > MAX_NAMES ? " and " + (queues.size() - MAX_NAMES) + " more" : "");
+    }
+}

@@ -1,0 +1,111 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.RingOrdering;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.security.Permission.Operation;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Shows which queues of an ordered ring wait for which, and releases them. */
+final class RingOrderResources {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.ring");
+    private static final int MAX_WAITS = 100;
+
+    private final Node node;
+    private final Function<Call, List<ScatterGather.Part>> counts;
+
+    RingOrderResources(Node node, ScatterGather gathering) {
+        this.node = node;
+        this.counts = gathering.each("waits of a ring", this::ownCounts);
+    }
+
+    void addTo(Routes routes) {
+        routes.post("/rings/{vhost}/{exchange}/release", Call::vhost, this::release);
+    }
+
+    /** Null unless the call's ring is ordered. */
+    static @Nullable RingOrdering ordering(Call call) {
+        return call.visibleVhost().requireExchange(call.at("exchange")).ordering();
+    }
+
+    private static List<RingWait> waits(Call call) {
+        return RingWait.byExchange(call.visibleVhost()).getOrDefault(call.at("exchange"), List.of());
+    }
+
+    /** The fields of a ring's document. */
+    Map<String, @Nullable Object> document(Call call) {
+        RingOrdering ordering = ordering(call);
+        List<RingWait> waits = waits(call);
+        Map<String, @Nullable Object> messages = new HashMap<>();
+        if (!waits.isEmpty()) {
+            counts.apply(call).forEach(part -> messages.putAll(Listing.map(part.document())));
+        }
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("ordered", ordering != null);
+        map.put("ordered_timeout", ordering == null ? null : ordering.timeoutMillis());
+        map.put("waiting_queues", RingWait.queues(waits).size());
+        map.put(
+                "waits",
+                waits.stream()
+                        .limit(MAX_WAITS)
+                        .map(wait -> document(wait, messages.get(id(wait))))
+                        .toList());
+        map.put("waits_omitted", Math.max(0, waits.size() - MAX_WAITS));
+        return map;
+    }
+
+    private static Map<String, @Nullable Object> document(RingWait wait, @Nullable Object messages) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("queues", wait.waiting());
+        map.put("waits_for", wait.drain().queue());
+        map.put("epoch", wait.drain().ringEpoch());
+        map.put("messages", messages);
+        map.put("chained", wait.isChained());
+        return map;
+    }
+
+    /** The messages left in the draining queues that this node leads. */
+    private Answer ownCounts(Call call) {
+        Map<String, Long> messages = new HashMap<>();
+        waits(call).stream()
+                .limit(MAX_WAITS)
+                .forEach(wait -> wait.messages(node.broker(), call.visibleVhost())
+                        .ifPresent(count -> messages.put(id(wait), count)));
+        return Answer.of(messages);
+    }
+
+    private static String id(RingWait wait) {
+        return wait.drain().queueId() + "/" + wait.drain().epoch();
+    }
+
+    /** Needs the permissions of a weight change for the queues that wait. */
+    private Answer release(Call call) {
+        VirtualHost vhost = call.vhost();
+        String exchange = call.at("exchange");
+        RingResources.router(call);
+        call.require(vhost, Operation.READ, "exchange", exchange);
+        List<String> queues = RingWait.queues(waits(call));
+        queues.forEach(queue -> call.require(vhost, Operation.WRITE, "queue", queue));
+        if (!queues.isEmpty()) {
+            call.carryOut(new Command.ReleaseRing(vhost.name(), exchange));
+            LOG.warn(
+                    "user '{}' released the waiting queues of exchange '{}' in vhost '{}':"
+                            + " moved keys may be processed out of order",
+                    call.user().name(),
+                    exchange,
+                    vhost.name());
+        }
+        return Answer.of(Map.of("released", queues));
+    }
+}

@@ -1,0 +1,55 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.Drains;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Queues that wait for another to drain, after a change of an ordered ring.
+ *
+ * @param waiting their names, in order
+ * @param isChained whether the draining queue itself waits for an earlier change
+ */
+public record RingWait(Drain drain, List<String> waiting, boolean isChained) {
+    /** Those of a virtual host by exchange, the oldest first. */
+    public static Map<String, List<RingWait>> byExchange(VirtualHost vhost) {
+        Drains drains = vhost.drains();
+        return drains.all().stream()
+                .map(drain -> new RingWait(drain, gaining(drain, drains), drains.isChained(drain)))
+                .filter(wait -> !wait.waiting.isEmpty())
+                .collect(Collectors.groupingBy(wait -> wait.drain.exchange()));
+    }
+
+    private static List<String> gaining(Drain drain, Drains drains) {
+        return drain.gaining().stream()
+                .flatMap(id -> Stream.ofNullable(drains.queue(id)))
+                .map(QueueRecord::name)
+                .sorted()
+                .toList();
+    }
+
+    /** The distinct queues that wait. */
+    public static List<String> queues(List<RingWait> waits) {
+        return waits.stream()
+                .flatMap(wait -> wait.waiting.stream())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    /** At most so many messages are still to be settled. Empty unless this node leads the draining queue. */
+    public OptionalLong messages(Broker broker, VirtualHost vhost) {
+        QueueRecord queue = vhost.drains().queue(drain.queueId());
+        QueueLeader leader =
+                queue == null ? null : broker.queues().localQueue(queue.site().id());
+        return leader == null ? OptionalLong.empty() : OptionalLong.of(leader.messagesBefore(drain.epoch()));
+    }
+}

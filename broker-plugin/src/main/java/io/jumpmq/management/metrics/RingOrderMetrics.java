@@ -1,0 +1,73 @@
+package io.jumpmq.management.metrics;
+
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.management.api.RingWait;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** One scrape of the waits of ordered rings. */
+final class RingOrderMetrics {
+    private static final int MAX_PAIRS = 1_000;
+
+    private record Pair(String queue, String waitsFor) {}
+
+    private final Broker broker;
+    private final MetricFamilies families;
+    private int pairsLeft = MAX_PAIRS;
+
+    RingOrderMetrics(Broker broker, MetricFamilies families) {
+        this.broker = broker;
+        this.families = families;
+    }
+
+    void add(VirtualHost vhost) {
+        Map<String, List<RingWait>> byExchange = RingWait.byExchange(vhost);
+        for (ExchangeRecord exchange : vhost.exchanges()) {
+            if (exchange.router() instanceof ConsistentHashRouter router) {
+                List<RingWait> waits = byExchange.getOrDefault(exchange.name(), List.of());
+                String[] labels = {"vhost", vhost.name(), "exchange", exchange.name()};
+                families.gauge(
+                        "ring_waiting_queues",
+                        "Queues of an ordered ring that wait for others to drain",
+                        RingWait.queues(waits).size(),
+                        labels);
+                families.counter(
+                        "ring_wait_timeouts",
+                        "Waits of an ordered ring that x-ordered-timeout ended",
+                        router.timeouts().sum(),
+                        labels);
+                messages(vhost, waits)
+                        .forEach((pair, count) -> families.gauge(
+                                "ring_wait_messages",
+                                "Messages that a queue led by this node must settle before another queue delivers",
+                                count,
+                                "vhost",
+                                vhost.name(),
+                                "exchange",
+                                exchange.name(),
+                                "queue",
+                                pair.queue,
+                                "waits_for",
+                                pair.waitsFor));
+            }
+        }
+    }
+
+    /** A later change's count includes those of the earlier ones. */
+    private Map<Pair, Long> messages(VirtualHost vhost, List<RingWait> waits) {
+        Map<Pair, Long> counts = new LinkedHashMap<>();
+        for (RingWait wait : waits) {
+            wait.messages(broker, vhost)
+                    .ifPresent(count -> wait.waiting().stream()
+                            .limit(pairsLeft - counts.size())
+                            .forEach(queue ->
+                                    counts.merge(new Pair(queue, wait.drain().queue()), count, Math::max)));
+        }
+        pairsLeft -= counts.size();
+        return counts;
+    }
+}

@@ -1,0 +1,73 @@
+// The waits of an ordered ring: current ones, and the estimate for a change.
+
+import { h } from "./dom.js";
+import { count, counted, duration, someOf } from "./format.js";
+import { attempt, badge, card, confirm, notice, table } from "./parts.js";
+import { href } from "./routes.js";
+
+function timeout(millis) {
+    return millis === 0 ? "Waits have no timeout." : `A wait times out after ${count(millis)} ms without progress.`;
+}
+
+/** Describes the `wait` of a preview. */
+export function waitEstimate(wait) {
+    const pause = "The ring is ordered: queues that gain keys pause";
+    const backlog = wait.messages === null ? "its messages" : counted(wait.messages, "message");
+    const until = `until ${wait.queue} has settled ${backlog}`;
+    if (wait.seconds === null) {
+        const cause = wait.messages === null ? "is down" : "has settled nothing recently";
+        return h("p", { class: "problem" }, `${pause} ${until}. That queue ${cause}. ${timeout(wait.timeout)}`);
+    }
+    const time = wait.seconds < 1 ? "less than a second" : `about ${duration(wait.seconds * 1000)}, ${until}`;
+    return h("p", null, `${pause} for ${time}.`);
+}
+
+async function release(view, ring) {
+    const sure = await confirm({
+        title: `Release ${counted(ring.waiting_queues, "queue")}?`,
+        told: [h("p", null, "Deliveries resume at once, so the keys that moved may be processed out of order.")],
+        button: "Release",
+    });
+    if (sure) {
+        const { released } = await view.send("POST", ["rings", ring.vhost, ring.exchange, "release"], { body: {} });
+        notice(`Released ${counted(released.length, "queue")}.`);
+        await view.refresh();
+    }
+}
+
+function state(wait) {
+    if (wait.chained) {
+        return badge("also waiting", "change");
+    }
+    return wait.messages === null ? badge("unreachable", "bad") : badge("draining");
+}
+
+/** Which queues wait for which; null if none does. */
+export function waitsCard(view, ring) {
+    if (ring.waits.length === 0) {
+        return null;
+    }
+    const link = queue => h("a", { href: href("queues", ring.vhost, queue) }, queue);
+    const columns = [
+        { title: "Queues", cell: wait => someOf(wait.queues) },
+        { title: "Wait for", cell: wait => [link(wait.waits_for), " ", state(wait)] },
+        { title: "Messages left", numeric: true, cell: wait => count(wait.messages) },
+        { title: "Since epoch", numeric: true, minor: true, cell: wait => String(wait.epoch) },
+    ];
+    return card(
+        "Waiting queues",
+        h(
+            "p",
+            null,
+            "These queues gained keys, and hold newer messages until the older ones are settled. ",
+            ring.ordered && timeout(ring.ordered_timeout),
+        ),
+        table({ caption: "Waits between queues", columns, rows: ring.waits }),
+        ring.waits_omitted > 0 && h("p", { class: "muted" }, `And ${count(ring.waits_omitted)} more.`),
+        h(
+            "div",
+            { class: "actions" },
+            h("button", { type: "button", onclick: () => attempt(() => release(view, ring)) }, "Release…"),
+        ),
+    );
+}

@@ -1,0 +1,35 @@
+package io.jumpmq.cli.ring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.ring.Ring;
+import io.jumpmq.ring.hash.HashAlgorithm;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class WaitEstimateTest {
+    /** The queue {@code c} has the largest backlog, but gains keys. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            600  | 50  | for about 12 s, until a has settled 600 messages.
+            0    | 0   | for less than a second.
+            600  | 0   | has settled nothing recently. A wait times out after 30,000 ms
+            null | 0   | That queue is down.
+            """)
+    void theSlowestQueueThatLosesKeysDecides(String messages, int rate, String expected) throws Exception {
+        Ring<String> ring = new Ring<>(HashAlgorithm.JUMP);
+        List.of("a", "b", "c").forEach(queue -> ring.bind(queue, 1));
+        JsonNode status = Json.MAPPER.readTree("""
+                {"ordered": true, "ordered_timeout": 30000, "destinations": [
+                  {"destination": "a", "destination_type": "queue", "messages": %s, "settle_rate": %d},
+                  {"destination": "b", "destination_type": "queue", "messages": 900, "settle_rate": 1000},
+                  {"destination": "c", "destination_type": "queue", "messages": 9000, "settle_rate": 1}]}
+                """.formatted(messages, rate));
+
+        assertThat(new RingHealth(status, List.of()).forecast(ring.bind("c", 2)).text(0))
+                .contains(expected);
+    }
+}

@@ -1,0 +1,125 @@
+package io.jumpmq.management;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.testing.Timeouts;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What operators see of the ordered ring {@code x}, whose queue {@code old} has three messages and no consumer. */
+class OrderedRingOperationsTest {
+    private final JumpMq broker = JumpMq.builder()
+            .host("127.0.0.1")
+            .port(0)
+            .management(0)
+            .prometheus(0)
+            .start();
+    private final Api api = Api.of(broker);
+    private Connection connection;
+    private Channel channel;
+
+    @BeforeEach
+    void declare() throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        connection = factory.newConnection();
+        channel = connection.createChannel();
+        channel.confirmSelect();
+        channel.exchangeDeclare("x", "x-consistent-hash");
+        setTimeout(0);
+        for (String queue : List.of("old", "new", "third")) {
+            channel.queueDeclare(queue, true, false, false, null);
+        }
+        channel.queueBind("old", "x", "1");
+        publish(3);
+    }
+
+    @AfterEach
+    void stop() {
+        connection.abort();
+        broker.close();
+    }
+
+    private void setTimeout(int millis) {
+        api.put("policies/%2F/p", """
+                {"pattern": "^x$", "definition": {"ordered": true, "ordered-timeout": %d}}""".formatted(millis));
+    }
+
+    private void publish(int count) throws Exception {
+        for (int i = 0; i < count; i++) {
+            channel.basicPublish("x", "key", null, null);
+        }
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+    }
+
+    private CommandLineRun ring(String arguments) {
+        return CommandLineRun.of(
+                ("ring " + arguments + " --uri http://127.0.0.1:" + broker.managementPort()).split(" "));
+    }
+
+    private String metrics() throws IOException {
+        try (InputStream in = URI.create("http://127.0.0.1:" + broker.prometheusPort() + "/metrics")
+                .toURL()
+                .openStream()) {
+            return new String(in.readAllBytes(), UTF_8);
+        }
+    }
+
+    @Test
+    void waitsAreEstimatedShownAndReleased() throws Exception {
+        await().untilAsserted(() -> assertThat(ring("preview x new=1").out())
+                .contains("pause until old has settled 3 messages", "settled nothing recently. Waits have no timeout"));
+        ring("set x old=0 new=1 --yes");
+        publish(1);
+        ring("set x new=0 third=1 --yes");
+        channel.basicGet("old", true);
+
+        await().untilAsserted(() -> assertThat(ring("show x").out())
+                .contains(
+                        "new waits for old to settle 2 messages from before epoch 3\n",
+                        "third waits for new to settle 1 message from before epoch 5; it waits for an earlier change"));
+        assertThat(Api.json(ring("show x --format json").out()).at("/waits/0")).isEqualTo(Api.json("""
+                {"queues": ["new"], "waits_for": "old", "epoch": 3, "messages": 2, "chained": false}"""));
+        assertThat(metrics())
+                .containsPattern("jumpmq_ring_waiting_queues.*} 2")
+                .containsPattern("jumpmq_ring_wait_messages.*queue=\"new\".*waits_for=\"old\"} 2");
+        assertThat(channel.basicGet("new", true)).isNull();
+
+        assertThat(ring("release x").out()).startsWith("Released new, third.");
+
+        await().until(() -> channel.basicGet("new", true) != null);
+        assertThat(ring("release x").out()).startsWith("Nothing to do");
+        assertThat(ring("release missing").err()).contains("there is no exchange 'missing'");
+    }
+
+    @Test
+    void releasingNeedsWritePermissionOnTheWaitingQueues() {
+        ring("set x new=1 --yes");
+        api.put("users/u", "{\"password\": \"p\", \"tags\": \"management\"}");
+        api.put("permissions/%2F/u", "{\"configure\": \"\", \"read\": \".*\", \"write\": \"old\"}");
+
+        assertThat(api.as("u", "p").post("rings/%2F/x/release", "").text()).contains("queue 'new'", "refused");
+        assertThat(api.get("rings/%2F/x").json().path("waiting_queues").asInt()).isOne();
+    }
+
+    @Test
+    void aTimeoutIsCounted() {
+        setTimeout(1);
+
+        ring("set x new=1 --yes");
+
+        await().untilAsserted(() -> assertThat(metrics()).containsPattern("jumpmq_ring_wait_timeouts_total.*} 1"));
+    }
+}
