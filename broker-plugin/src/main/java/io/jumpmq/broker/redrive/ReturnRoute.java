@@ -7,6 +7,7 @@ import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.KeySource;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.elastic.MessageKeys;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.plugin.Destination;
@@ -84,10 +85,7 @@ public record ReturnRoute(Message message, String queue, ByteBuffer key) {
     private static byte[] key(Message message, @Nullable QueueRecord queue, @Nullable ConsistentHashRouter ring) {
         ElasticSettings elastic = queue == null ? null : queue.settings().elastic();
         if (elastic != null) {
-            return KeySource.bytes(
-                    ElasticSettings.GROUP_ID.equals(elastic.hashProperty())
-                            ? message.header().groupId()
-                            : new KeySource(elastic.hashHeader(), elastic.hashProperty()).keyOf(message));
+            return new MessageKeys(elastic).bytesOf(message);
         }
         return ring == null
                 ? message.routingKey()

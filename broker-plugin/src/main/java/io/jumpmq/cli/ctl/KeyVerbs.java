@@ -1,13 +1,139 @@
 package io.jumpmq.cli.ctl;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.ctl.QueuesCommand.Entry;
+import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.http.ManagementException;
 import java.util.List;
 
 /** The verbs of {@code jumpmq queues} for stuck keys and dead letters. */
 final class KeyVerbs {
-    static final List<QueuesCommand.Entry> ALL = List.of(new QueuesCommand.Entry(
-            "redrive <queue> [--key <key>] [--dry-run]",
-            (command, arguments) -> new RedriveVerb(command).run(arguments.get(0)),
-            "Returns dead letters to the queues that they came from, in order."));
+    static final List<Entry> ALL = List.of(
+            new Entry("stuck <queue>", KeyVerbs::stuck, "Lists the keys that make no progress, the oldest first."),
+            new Entry(
+                    "peek <queue> [<position>] [--key <key>]",
+                    KeyVerbs::peek,
+                    "Shows a message without delivering it: a key's first, or the one at a position."
+                            + " Position 1, the default, is the oldest that is not yet acknowledged."),
+            action("retry", "Ends a key's delay, so that its message is delivered now.", "The key's delay has ended."),
+            action("pause", "Stops the deliveries of a key in an elastic queue.", "The key is paused."),
+            action("resume", "Continues the deliveries of a paused key.", "The key is resumed."),
+            new Entry(
+                    "skip <queue> <key>",
+                    KeyVerbs::skip,
+                    "Dead-letters a key's first message. Without a dead-letter target, asks before it drops it."),
+            new Entry(
+                    "redrive <queue> [--key <key>] [--dry-run]",
+                    (command, arguments) -> new RedriveVerb(command).run(arguments.get(0)),
+                    "Returns dead letters to the queues that they came from, in order."));
+
+    private static final List<String> STUCK_COLUMNS =
+            List.of("key", "state", "age", "attempts", "next_attempt", "holder", "messages_waiting");
 
     private KeyVerbs() {}
+
+    private static Entry action(String verb, String summary, String result) {
+        QueuesCommand.Action action = (command, arguments) -> {
+            command.client().post(path(command, arguments, verb), command.keyField(arguments.get(1)));
+            command.print(ok(), result + "\n");
+        };
+        return new Entry(verb + " <queue> <key>", action, summary);
+    }
+
+    private static void stuck(QueuesCommand command, List<String> arguments) {
+        JsonNode stuck = command.client().get(path(command, arguments, "stuck"));
+        if (command.asJson()) {
+            command.print(stuck, "");
+            return;
+        }
+        List<JsonNode> rows =
+                stuck.path("keys").valueStream().map(KeyVerbs::row).toList();
+        int total = stuck.path("total").asInt();
+        command.banner(command.line("Stuck keys: %,d", total)
+                + (total > rows.size() ? command.line("; these %,d are the oldest", rows.size()) : ""));
+        command.print(Rows.of(STUCK_COLUMNS, rows));
+    }
+
+    /** A binary key is shown as the other verbs take it. */
+    private static JsonNode row(JsonNode key) {
+        return key.<ObjectNode>deepCopy()
+                .put("key", key.path("key").asText("--hex " + key.path("hex").asText()))
+                .put("age", seconds(key.path("age_milliseconds")))
+                .put("next_attempt", seconds(key.path("next_attempt_milliseconds")));
+    }
+
+    private static String seconds(JsonNode millis) {
+        return millis.isNumber() ? millis.asLong() / 1000 + " s" : "";
+    }
+
+    private static void peek(QueuesCommand command, List<String> arguments) {
+        String key = command.key;
+        if (key != null && arguments.size() > 1) {
+            throw CtlException.usage("give a position or --key, not both");
+        }
+        JsonNode message = key == null ? atPosition(command, arguments) : first(command, arguments, key);
+        if (command.asJson()) {
+            command.print(ok().set("message", message), "");
+        } else {
+            command.print(new Rows(
+                    List.of("keys", "values"),
+                    message.propertyStream()
+                            .map(field -> List.of(TextNode.valueOf(field.getKey()), field.getValue()))
+                            .toList()));
+        }
+    }
+
+    private static JsonNode atPosition(QueuesCommand command, List<String> arguments) {
+        String position = arguments.size() > 1 ? arguments.get(1) : "1";
+        if (!position.matches("0*[1-9]\\d{0,8}")) {
+            throw CtlException.usage("the position must be a positive whole number, not '" + position + "'");
+        }
+        command.banner("Peeking at queue " + arguments.get(0) + " at position " + position + " ...");
+        return command.client()
+                .get(ManagementClient.path("queues", "quorum", command.vhost, arguments.get(0), "peek", position));
+    }
+
+    private static JsonNode first(QueuesCommand command, List<String> arguments, String key) {
+        String query = command.keyField(key).fieldNames().next() + "=" + ManagementClient.encoded(key);
+        return command.client().get(path(command, arguments, "first") + "?" + query);
+    }
+
+    /** The key may move on while the operator thinks, so the request names the message that was first before. */
+    private static void skip(QueuesCommand command, List<String> arguments) {
+        String path = path(command, arguments, "skip");
+        ObjectNode body = command.keyField(arguments.get(1)).put("drop", command.yes);
+        body.set("if_sequence", first(command, arguments, arguments.get(1)).get("sequence"));
+        JsonNode result;
+        try {
+            result = command.client().post(path, body);
+        } catch (ManagementException e) {
+            if (!e.document().path("error").asText().equals("no_dead_letter_target")) {
+                throw e;
+            }
+            confirmDrop(command.console());
+            result = command.client().post(path, body.put("drop", true));
+        }
+        boolean isKept = result.path("dead_lettered").asBoolean();
+        command.print(
+                ok().put("dead_lettered", isKept), "The message was " + (isKept ? "dead-lettered" : "dropped") + ".\n");
+    }
+
+    private static void confirmDrop(Console console) {
+        if (!console.interactive() || !console.confirms("No queue would receive the dead letter. Drop the message?")) {
+            throw CtlException.usage("nothing was skipped, because no queue would receive the dead letter."
+                    + " Set a dead-letter exchange, or use --yes to drop the message");
+        }
+    }
+
+    private static String path(QueuesCommand command, List<String> arguments, String verb) {
+        return ManagementClient.path("queues", command.vhost, arguments.get(0), "keys", verb);
+    }
+
+    private static ObjectNode ok() {
+        return JsonNodeFactory.instance.objectNode().put("result", "ok");
+    }
 }

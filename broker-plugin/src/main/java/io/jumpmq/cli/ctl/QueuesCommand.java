@@ -50,7 +50,7 @@ public final class QueuesCommand extends VerbCommand {
     @Option(names = "--errors-only", description = "For grow and shrink: list only the queues that failed.")
     boolean errorsOnly;
 
-    @Option(names = "--yes", description = "For force-leader: do not ask for confirmation.")
+    @Option(names = "--yes", description = "For force-leader and skip: do not ask for confirmation.")
     boolean yes;
 
     @Option(names = "--key", paramLabel = "KEY", description = "For peek and redrive: only messages with this key.")

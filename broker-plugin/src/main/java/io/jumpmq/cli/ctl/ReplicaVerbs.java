@@ -2,7 +2,6 @@ package io.jumpmq.cli.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.ctl.QueuesCommand.Entry;
@@ -55,10 +54,6 @@ final class ReplicaVerbs {
                     "transfer_leadership <queue> <node>",
                     ReplicaVerbs::transfer,
                     "Makes the replica on the node the leader, once it is in sync."),
-            new Entry(
-                    "peek <queue> <position>",
-                    ReplicaVerbs::peek,
-                    "Shows a message without delivering it. Position 1 is the oldest that is not yet acknowledged."),
             new Entry(
                     "force-leader <queue> <node>",
                     ReplicaVerbs::force,
@@ -241,25 +236,6 @@ final class ReplicaVerbs {
                                 + " s and continues in the background; 'jumpmq cluster status' shows the progress");
             }
             Thread.sleep(VerbCommand.POLL_MILLIS);
-        }
-    }
-
-    private static void peek(QueuesCommand command, List<String> arguments) {
-        String position = arguments.get(1);
-        if (!position.matches("0*[1-9]\\d{0,8}")) {
-            throw CtlException.usage("the position must be a positive whole number, not '" + position + "'");
-        }
-        command.banner("Peeking at quorum queue " + arguments.get(0) + " at position " + position + " ...");
-        JsonNode message = command.client().get(path(command, arguments.get(0), "peek/" + position));
-        if (command.asJson()) {
-            ObjectNode result = JsonNodeFactory.instance.objectNode().put("result", OK);
-            command.print(result.set("message", message), "");
-        } else {
-            command.print(new Rows(
-                    List.of("keys", "values"),
-                    message.propertyStream()
-                            .map(field -> List.of(TextNode.valueOf(field.getKey()), field.getValue()))
-                            .toList()));
         }
     }
 

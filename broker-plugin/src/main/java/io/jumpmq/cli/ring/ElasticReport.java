@@ -30,6 +30,7 @@ final class ElasticReport {
             text.append("WARNING: nearly all messages fall into one bucket, so one consumer gets them all."
                     + " Check that publishers set the key.\n");
         }
+        queue.path("warnings").forEach(warning -> text.append("WARNING: " + printable(warning.asText()) + "\n"));
         text.append(queue.path("members").isEmpty() ? "\nNo members.\n" : "\n" + memberTable(queue));
         text.append(hotKeys(queue.path("hot_keys")));
         if (!queue.path("weights").isEmpty()) {

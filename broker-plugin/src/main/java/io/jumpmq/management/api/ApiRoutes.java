@@ -34,6 +34,7 @@ public final class ApiRoutes {
         new ReplicaResources(node, queues).addTo(routes);
         new BulkReplicaResources(node).addTo(routes);
         new PeekResources(leaders).addTo(routes);
+        new KeyResources(leaders).addTo(routes);
         new RedriveResources(node, leaders).addTo(routes);
         new QuorumChecks(node).addTo(routes);
         new BindingResources(node).addTo(routes);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -12,7 +13,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A message key in a request: {@code key} is its text, or {@code hex} its bytes. */
+/** A message key in the API: {@code key} is its text, or {@code hex} its bytes. */
 final class KeyFields {
     private KeyFields() {}
 
@@ -27,6 +28,14 @@ final class KeyFields {
         } catch (IllegalArgumentException e) {
             throw HttpError.badRequest("hex must be pairs of hexadecimal digits, not '" + hex + "'");
         }
+    }
+
+    /** Null if the key is not UTF-8 or has control characters, so that an operator could not type it. */
+    static @Nullable String text(byte[] key) {
+        String text = new String(key, UTF_8);
+        return Arrays.equals(text.getBytes(UTF_8), key) && text.chars().noneMatch(Character::isISOControl)
+                ? text
+                : null;
     }
 
     /** A body with at most a key and these fields. If a misspelt one were ignored, a request could do too much. */

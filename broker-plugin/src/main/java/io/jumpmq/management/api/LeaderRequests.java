@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.Browsed;
+import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
@@ -73,6 +74,11 @@ final class LeaderRequests {
     /** A page of the messages of a queue that this node leads. */
     Browsed browse(QueueRecord queue, long position) {
         return ask(queue, (leader, loop, reply) -> leader.browse(loop, position, reply));
+    }
+
+    /** The first message of a key in a queue that this node leads. */
+    KeyOperations.Peeked peek(QueueRecord queue, byte[] key) {
+        return ask(queue, (leader, loop, reply) -> leader.keys().peek(loop, key, reply));
     }
 
     private static HttpError unreachable(QueueRecord queue) {

@@ -10,6 +10,7 @@ import io.jumpmq.management.http.Json;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.StuckQueue;
 import io.jumpmq.management.stats.NodeStats;
 import io.jumpmq.management.stats.ProcessStats;
 import io.jumpmq.management.stats.Statistics;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /overview}, {@code /nodes} and the small ones beside them. */
 final class OverviewResources {
+    private static final int MAX_STUCK_QUEUES = 5;
+
     private final Node node;
     private final RingDigest rings = new RingDigest();
     private final ScatterGather gathering;
@@ -134,7 +137,7 @@ final class OverviewResources {
                                 .cluster()
                                 .member(part.from().member().id())
                         != null;
-                for (String list : List.of("listeners", "contexts")) {
+                for (String list : List.of("listeners", "contexts", "stuck_queues")) {
                     if (whole.get(list) != null && isNode) {
                         List<Object> all = new ArrayList<>(Listing.maps(whole.get(list)));
                         all.addAll(Listing.maps(other.get(list)));
@@ -193,6 +196,7 @@ final class OverviewResources {
         map.put("statistics_db_event_queue", 0);
         map.put("node", node.name());
         map.put("unanswered_nodes", List.of());
+        map.put("stuck_queues", stuckQueues(call));
         if (call.isMonitor()) {
             map.put("message_drops", drops());
             map.put("listeners", listeners());
@@ -218,6 +222,14 @@ final class OverviewResources {
             totals.put(reason.label(), node.broker().counters().drops().total(reason));
         }
         return totals;
+    }
+
+    private List<Map<String, String>> stuckQueues(Call call) {
+        return StuckQueue.all(node, call.visibleVhosts(), StuckQueue::hasStuckKeys)
+                .limit(MAX_STUCK_QUEUES)
+                .map(stuck -> Map.of(
+                        "vhost", stuck.queue().vhost(), "name", stuck.queue().name()))
+                .toList();
     }
 
     /** As many as the user may see. */

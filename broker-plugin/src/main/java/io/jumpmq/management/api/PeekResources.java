@@ -2,13 +2,21 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.redrive.ReturnRoute;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.security.Permission;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -17,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /** Shows a message without delivering it, so that neither its place nor its delivery count changes. */
 final class PeekResources {
     /** All earlier messages are read to find one. */
-    private static final int MAX_POSITION = 10_000;
+    private static final int MAX_POSITION = KeyOperations.MAX_SEARCHED;
 
     private static final int MAX_PAYLOAD_BYTES = 50_000;
 
@@ -33,7 +41,8 @@ final class PeekResources {
     }
 
     void addTo(Routes routes) {
-        routes.get(ReplicaResources.QUEUE + "/peek/{position}", this::peek);
+        routes.get(ReplicaResources.QUEUE + "/peek/{position}", this::peek)
+                .get("/queues/{vhost}/{name}/keys/first", leaders.route("keys/first", this::first));
     }
 
     private Answer peek(Call call) {
@@ -52,8 +61,7 @@ final class PeekResources {
         QueueRecord queue = call.vhost().queue(call.at("name"));
         String exchange = queue == null ? null : queue.delayedExchange();
         if (exchange == null) {
-            call.require(call.vhost(), Permission.Operation.READ, "queue", call.at("name"));
-            QueueSelection.named(call).requireAccess(call.operator());
+            QueueSelection.requireReadable(call);
         } else if (!call.isAdministrator()) {
             call.require(call.vhost(), Permission.Operation.READ, "exchange", exchange);
             call.requireTopic(call.vhost(), Permission.Operation.READ, exchange, ALL_TOPICS);
@@ -65,8 +73,36 @@ final class PeekResources {
         return messages(queue)
                 .skip(position(call.at("position")) - 1L)
                 .findFirst()
-                .map(stored -> Answer.of(document(stored)))
+                .map(stored -> Answer.of(document(queue, stored)))
                 .orElseGet(Answer::done);
+    }
+
+    /** In a plain queue, a failing message comes first, since that is the one that a skip removes. */
+    private Answer first(Call call, QueueRecord queue) {
+        requireRead(call);
+        byte[] key = RingResources.key(call);
+        KeyOperations.Peeked peeked = leaders.peek(queue, key);
+        if (!queue.isElastic() && peeked.outcome() == KeyOperations.Outcome.NO_MESSAGE) {
+            return messages(queue)
+                    .limit(MAX_POSITION)
+                    .filter(stored -> hasKey(call.vhost(), queue, stored.message(), key))
+                    .findFirst()
+                    .map(stored -> Answer.of(document(queue, stored)))
+                    .orElseThrow(() -> new HttpError(
+                            404,
+                            "no_message",
+                            queue + ": none of its oldest " + MAX_POSITION + " messages has this key"));
+        }
+        KeyResources.requireDone(peeked.outcome(), queue);
+        Delivery first = Objects.requireNonNull(peeked.first());
+        return Answer.of(document(first.message(), first.position()));
+    }
+
+    /** A dead letter is also found by the key that selects it for a redrive. */
+    private static boolean hasKey(VirtualHost vhost, QueueRecord queue, Message message, byte[] key) {
+        ReturnRoute route = ReturnRoute.of(vhost, queue.name(), message);
+        return Arrays.equals(message.routingKey(), key)
+                || (route != null && route.key().equals(ByteBuffer.wrap(key)));
     }
 
     /** Reads a page at a time, as far as the stream is consumed. */
@@ -87,11 +123,20 @@ final class PeekResources {
         return position;
     }
 
-    private static Map<String, @Nullable Object> document(LogListener.Stored stored) {
+    private static Map<String, @Nullable Object> document(QueueRecord queue, LogListener.Stored stored) {
+        Map<String, @Nullable Object> map = document(stored.message(), stored.position());
+        if (queue.isHolding()) {
+            map.put("due_at", stored.expiresAtMillis());
+        }
+        return map;
+    }
+
+    private static Map<String, @Nullable Object> document(Message message, long position) {
         Map<String, @Nullable Object> map =
-                QueueResources.message(new OperatorChannel.Got(stored.message(), false, 0), true, MAX_PAYLOAD_BYTES);
+                QueueResources.message(new OperatorChannel.Got(message, false, 0), true, MAX_PAYLOAD_BYTES);
         map.remove("redelivered");
         map.remove("message_count");
+        map.put("sequence", Long.toString(position)); // As text, since it may exceed the precision of JavaScript.
         return map;
     }
 }

@@ -13,6 +13,7 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
+import io.jumpmq.management.node.StuckQueue;
 import io.jumpmq.management.stats.SampleRanges;
 import io.jumpmq.management.stats.Statistics;
 import java.util.ArrayList;
@@ -138,6 +139,10 @@ final class QueueDocuments {
         }
         replicas(health, queue).addTo(map);
         map.put("state", stat == null ? "down" : figures.stopped() ? "stopped" : "running");
+        StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
+            map.put("stuck_keys", stuck.figures().stuckKeys());
+            map.put("stuck_milliseconds", stuck.oldestMillis());
+        });
         map.put("damaged_messages", node.broker().store().damaged(queue.site().id()));
         Long idleSince = statistics.idleSince(queue);
         if (idleSince != null) {

@@ -92,7 +92,9 @@ final class RedriveBatch {
         map.put("examined", examined);
         map.put("returned", returnedByQueue);
         map.put("left", leftByReason);
-        map.put("cursor", next < end ? Map.of("next", next, "end", end, "blocked", blocked) : null);
+        map.put(
+                "cursor",
+                next < end ? Map.of("next", Long.toString(next), "end", Long.toString(end), "blocked", blocked) : null);
         return map;
     }
 

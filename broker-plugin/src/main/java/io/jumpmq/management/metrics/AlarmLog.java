@@ -3,6 +3,7 @@ package io.jumpmq.management.metrics;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.management.api.NodeResources;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.StuckQueue;
 import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Set;
@@ -26,6 +27,7 @@ public final class AlarmLog implements AutoCloseable {
 
     private final Node node;
     private final DropLog drops;
+    private final StuckLog stuck = new StuckLog(LoggerFactory.getLogger("jumpmq.server")::warn);
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "jumpmq-alarms");
         thread.setDaemon(true);
@@ -43,8 +45,14 @@ public final class AlarmLog implements AutoCloseable {
                 node.broker().counters().drops(),
                 (level, line) -> DROPS.atLevel(level).log(line));
         timer.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
-        timer.scheduleWithFixedDelay(
-                node.broker().queues()::reviewConsumers, REVIEW_SECONDS, REVIEW_SECONDS, TimeUnit.SECONDS);
+        timer.scheduleWithFixedDelay(this::review, REVIEW_SECONDS, REVIEW_SECONDS, TimeUnit.SECONDS);
+    }
+
+    private void review() {
+        node.broker().queues().reviewConsumers();
+        stuck.report(
+                StuckQueue.all(node, node.broker().catalog().vhosts(), StuckQueue::hasStuckKeys),
+                node.clock().nowMillis());
     }
 
     private synchronized void look() {

@@ -25,6 +25,7 @@ final class Metrics {
     private final ObjectMetrics objects;
     private final RingMetrics rings;
     private final ElasticMetrics elastic;
+    private final StuckMetrics stuck;
     private final DelayMetrics delays;
     private final StoreMetrics store;
     private final ClusterMetrics cluster;
@@ -41,6 +42,7 @@ final class Metrics {
         this.objects = new ObjectMetrics(node, statistics);
         this.rings = new RingMetrics(node);
         this.elastic = new ElasticMetrics(node);
+        this.stuck = new StuckMetrics(node);
         this.delays = new DelayMetrics(node);
         this.store = new StoreMetrics(node.broker().store());
         this.cluster = new ClusterMetrics(node);
@@ -94,6 +96,7 @@ final class Metrics {
         MetricFamilies own = new MetricFamilies(JUMPMQ);
         rings.addTo(own);
         elastic.addTo(own);
+        stuck.addTo(own);
         delays.addTo(own);
         node.addOwnTo(own);
         cluster.addTo(own);

@@ -1,0 +1,155 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.forward.DeadLetter;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyOperations.Action;
+import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.StuckKey;
+import io.jumpmq.broker.queue.stats.StuckKeys;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.security.Permission;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** {@code /queues/VHOST/NAME/keys}: lists stuck keys, and retries, pauses, resumes and skips one. */
+final class KeyResources {
+    private static final String KEYS = "/queues/{vhost}/{name}/keys/";
+    private static final int MAX_LISTED = 1_000;
+
+    /** A delivery that is unacknowledged for so long counts as stuck. */
+    private static final long UNACKNOWLEDGED_MILLIS = 30_000;
+
+    private final LeaderRequests leaders;
+
+    KeyResources(LeaderRequests leaders) {
+        this.leaders = leaders;
+    }
+
+    void addTo(Routes routes) {
+        routes.get(KEYS + "stuck", leaders.route("keys/stuck", this::stuck));
+        for (Action action : Action.values()) {
+            String verb = action.name().toLowerCase(Locale.ROOT);
+            routes.post(
+                    KEYS + verb,
+                    KeyResources::requireChangeable,
+                    leaders.route("keys/" + verb, (call, queue) -> act(call, queue, action)));
+        }
+    }
+
+    private static void requireChangeable(Call call) {
+        call.require(call.vhost(), Permission.Operation.WRITE, "queue", call.at("name"));
+        QueueSelection.requireReadable(call);
+    }
+
+    private Answer stuck(Call call, QueueRecord queue) {
+        QueueSelection.requireReadable(call);
+        StuckKeys stuck = leaders.ask(
+                queue, (leader, loop, reply) -> leader.keys().stuck(loop, UNACKNOWLEDGED_MILLIS, MAX_LISTED, reply));
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("total", stuck.total());
+        map.put("keys", stuck.oldestFirst().stream().map(KeyResources::document).toList());
+        return Answer.of(map);
+    }
+
+    private static Map<String, @Nullable Object> document(StuckKey key) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("key", KeyFields.text(key.key()));
+        map.put("hex", HexFormat.of().formatHex(key.key()));
+        map.put("state", key.state().name().toLowerCase(Locale.ROOT));
+        map.put("sequence", key.position() < 0 ? null : Long.toString(key.position()));
+        map.put("age_milliseconds", key.ageMillis());
+        map.put("attempts", key.attempts());
+        map.put("next_attempt_milliseconds", key.nextAttemptInMillis() < 0 ? null : key.nextAttemptInMillis());
+        map.put("holder", key.holder());
+        map.put("messages_waiting", key.waiting());
+        return map;
+    }
+
+    private Answer act(Call call, QueueRecord queue, Action action) {
+        Fields body = action == Action.SKIP ? KeyFields.body(call, "if_sequence", "drop") : KeyFields.body(call);
+        byte[] key = KeyFields.read(body::text)
+                .orElseThrow(() -> HttpError.badRequest("missing key: send its text as key, or its bytes as hex"));
+        if (action == Action.SKIP) {
+            return skip(call, queue, key, body);
+        }
+        carryOut(queue, action, key, KeyOperations.ANY_POSITION);
+        return Answer.done();
+    }
+
+    private Answer skip(Call call, QueueRecord queue, byte[] key, Fields body) {
+        KeyOperations.Peeked peeked = leaders.peek(queue, key);
+        requireDone(peeked.outcome(), queue);
+        Delivery first = Objects.requireNonNull(peeked.first());
+        boolean isKept = hasDeadLetterTarget(call.vhost(), queue, first.message());
+        if (!isKept && !body.truth("drop", false)) {
+            throw new HttpError(
+                    409,
+                    "no_dead_letter_target",
+                    "no queue would receive this dead letter of " + queue + ": set drop to true to discard it");
+        }
+        carryOut(queue, Action.SKIP, key, body.number("if_sequence", first.position()));
+        return Answer.of(Map.of("dead_lettered", isKept));
+    }
+
+    private static boolean hasDeadLetterTarget(VirtualHost vhost, QueueRecord queue, Message message) {
+        QueueSettings settings = queue.settings();
+        String name = settings.deadLetterExchange();
+        ExchangeRecord exchange = name == null ? null : vhost.exchange(name);
+        VirtualHost.Routing routing = VirtualHost.Routing.uncounted();
+        if (exchange != null) {
+            DeadLetter letter = DeadLetter.of(
+                    message,
+                    DeathReason.REJECTED,
+                    queue.name(),
+                    exchange.name(),
+                    settings.deadLetterRoutingKey(),
+                    0,
+                    0);
+            vhost.routeOrDrop(exchange, letter.message(), routing);
+        }
+        return routing.queues().size() > 0 || settings.deadLettersAtLeastOnce(); // That waits for a target.
+    }
+
+    private void carryOut(QueueRecord queue, Action action, byte[] key, long position) {
+        requireDone(
+                leaders.ask(queue, (leader, loop, reply) -> leader.keys().act(loop, action, key, position, reply)),
+                queue);
+    }
+
+    /** Throws the error for any other outcome. */
+    static void requireDone(Outcome outcome, QueueRecord queue) {
+        String problem = switch (outcome) {
+            case DONE -> null;
+            case NO_MESSAGE -> "no " + (queue.isElastic() ? "" : "failing ") + "message has this key";
+            case SEARCH_LIMIT -> "the key is not among the " + KeyOperations.MAX_SEARCHED + " oldest messages searched";
+            case UNREADABLE -> "a message that may be the key's first is damaged";
+            case OTHER_POSITION -> "the key has another first message now, so nothing was skipped";
+            case NOT_PARKED -> "nothing to do: retry needs a delayed key, and resume a paused one";
+            case PAUSED -> "an operator has paused this key: resume it instead";
+            case TOO_MANY_KEYS -> "the limit of " + KeyOperations.MAX_PARKED_KEYS + " parked keys is reached";
+            case NOT_ELASTIC -> "only an elastic queue can pause a key";
+            case UPGRADE_INCOMPLETE -> "pausing a key needs this version on all nodes: finish the upgrade first";
+        };
+        if (problem != null) {
+            throw new HttpError(
+                    outcome == Outcome.NO_MESSAGE ? 404 : 409,
+                    outcome.name().toLowerCase(Locale.ROOT),
+                    queue + ": " + problem);
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package io.jumpmq.management.metrics;
+
+import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.StuckQueue;
+
+/** Stuck keys, for the elastic queues that this node leads and for others while they have any. No key is a label. */
+final class StuckMetrics {
+    private static final int MAX_QUEUES = 1000;
+
+    private final Node node;
+
+    StuckMetrics(Node node) {
+        this.node = node;
+    }
+
+    void addTo(MetricFamilies families) {
+        StuckQueue.all(
+                        node,
+                        node.broker().catalog().vhosts(),
+                        one -> one.hasStuckKeys() || one.queue().isElastic())
+                .limit(MAX_QUEUES)
+                .forEach(one -> add(families, one));
+    }
+
+    private static void add(MetricFamilies families, StuckQueue stuck) {
+        StuckFigures figures = stuck.figures();
+        String[] labels = {
+            "vhost", stuck.queue().vhost(), "queue", stuck.queue().name()
+        };
+        families.gauge("stuck_keys", "Keys that are retrying, redelivered or paused", figures.stuckKeys(), labels);
+        families.gauge("stuck_oldest_seconds", "Age of the oldest stuck key", stuck.oldestMillis() / 1000.0, labels);
+        families.gauge("stuck_paused_keys", "Keys that wait for an operator", figures.pausedKeys(), labels);
+        families.gauge("stuck_parked_keys", "Keys that wait while others pass them", figures.parkedKeys(), labels);
+        families.gauge("stuck_parked_messages", "Ready messages of parked keys", figures.parkedMessages(), labels);
+        families.gauge(
+                "stuck_held_buckets",
+                "Buckets that wait because too many keys are parked",
+                figures.heldBuckets(),
+                labels);
+    }
+}

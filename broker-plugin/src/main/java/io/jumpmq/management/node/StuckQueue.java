@@ -1,0 +1,36 @@
+package io.jumpmq.management.node;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.stats.StuckFigures;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The failing and paused keys of a queue that this node leads. Any thread; the values may be a moment old. */
+public record StuckQueue(QueueRecord queue, StuckFigures figures, long oldestMillis) {
+    /** Empty if this node does not lead the queue. */
+    public static Optional<StuckQueue> of(Node node, QueueRecord queue) {
+        return Optional.ofNullable(
+                        node.broker().queues().localQueue(queue.site().id()))
+                .map(leader -> leader.keys().figures())
+                .map(figures -> new StuckQueue(
+                        queue, figures, figures.oldestAgeMillis(node.clock().nowMillis())));
+    }
+
+    /** The queues that pass a test: those that are stuck longest first, then the oldest queues. */
+    public static Stream<StuckQueue> all(Node node, Collection<VirtualHost> vhosts, Predicate<StuckQueue> test) {
+        return vhosts.stream()
+                .flatMap(VirtualHost::ordinaryQueues)
+                .flatMap(queue -> of(node, queue).stream())
+                .filter(test)
+                .sorted(Comparator.comparingLong((StuckQueue one) -> one.figures.oldestSinceMillis())
+                        .thenComparingLong(one -> one.queue.id()));
+    }
+
+    public boolean hasStuckKeys() {
+        return figures.stuckKeys() > 0;
+    }
+}

@@ -1,0 +1,186 @@
+package io.jumpmq.management;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.DeliverCallback;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An operator finds keys that fail and acts on them, while a consumer runs. */
+class StuckKeysTest extends KeyScenario {
+    private static final String KEYS = "queues/%2F/work/keys/";
+    private static final Map<String, Object> ELASTIC = Map.of("x-elastic", true, "x-hash-header", "customer");
+    private static final Map<String, Object> RETRY =
+            Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 3_600_000);
+
+    private final List<String> processed = new CopyOnWriteArrayList<>();
+    private volatile boolean isRepaired;
+
+    private void declareRetrying(String type) throws Exception {
+        Map<String, Object> arguments = new HashMap<>(ELASTIC);
+        arguments.putAll(RETRY);
+        arguments.put("x-queue-type", type);
+        declare("work", arguments);
+    }
+
+    private void consume() throws Exception {
+        Channel worker = connection.createChannel();
+        DeliverCallback process = (tag, delivery) -> {
+            String body = new String(delivery.getBody(), UTF_8);
+            if (body.equals("poison") && !isRepaired) {
+                worker.basicReject(delivery.getEnvelope().getDeliveryTag(), true);
+            } else {
+                processed.add(body);
+                worker.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+            }
+        };
+        worker.basicConsume("work", false, process, tag -> {});
+    }
+
+    private JsonNode stick(Object key) throws Exception {
+        publish("", "work", Map.of("customer", key), "poison", "2", "3");
+        consume();
+        return await().until(() -> api.get(KEYS + "stuck").json().at("/keys/0"), JsonNode::isObject);
+    }
+
+    private void awaitProcessed(String... bodies) {
+        await().untilAsserted(() -> assertThat(processed).containsExactly(bodies));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "quorum"})
+    void aKeyIsFoundSkippedAndRedriven(String type) throws Exception {
+        declareRetrying(type);
+        stick("a&b+é");
+
+        assertThat(queues(0, "stuck work")).containsPattern("a&b\\+é\tretrying\t\\d+ s\t1\t3\\d{3} s\t\t2\n");
+        assertThat(queues(0, "peek work --key a&b+é")).contains("payload\tpoison");
+        assertThat(queues(0, "peek work 3")).contains("payload\t3");
+        assertThat(queues(0, "skip work a&b+é")).contains("dead-lettered");
+        awaitProcessed("2", "3");
+        assertThat(queues(0, "stuck work")).isEqualTo("Stuck keys: 0\n");
+
+        isRepaired = true;
+        await().until(() -> channel.messageCount("dead") == 1);
+        assertThat(queues(0, "peek dead --key a&b+é")).contains("payload\tpoison");
+        queues(0, "redrive dead");
+        awaitProcessed("2", "3", "poison");
+    }
+
+    @Test
+    void aBinaryKeyIsRetriedAsItIsListed() throws Exception {
+        declareRetrying("classic");
+        assertThat(stick(new byte[] {-1, '\n'}).path("key").isNull()).isTrue();
+        assertThat(queues(0, "stuck work")).contains("--hex ff0a\t");
+
+        isRepaired = true;
+        queues(0, "retry work --hex ff0a");
+
+        awaitProcessed("poison", "2", "3");
+        assertThat(queues(69, "retry work --hex ff0a")).contains("nothing to do");
+    }
+
+    @Test
+    void aPausedKeyWaitsWhileOthersFlow() throws Exception {
+        declare("work", ELASTIC);
+        consume();
+        queues(0, "pause work 42");
+        publish("", "work", Map.of("customer", 42), "1", "2");
+        publish("", "work", Map.of("customer", 43), "other");
+        awaitProcessed("other");
+        assertThat(queues(69, "retry work 42")).contains("resume it instead");
+
+        queues(0, "resume work 42");
+
+        awaitProcessed("other", "1", "2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "missing", "amq.direct"})
+    void aRequeueLoopWithoutADeadLetterTargetEndsOnlyWithConsent(String deadLetterExchange) throws Exception {
+        Map<String, Object> arguments = new HashMap<>(ELASTIC);
+        if (!deadLetterExchange.isEmpty()) {
+            arguments.put("x-dead-letter-exchange", deadLetterExchange);
+        }
+        channel.queueDeclare("work", true, false, false, arguments);
+        assertThat(stick("k").path("state").asText()).isEqualTo("redelivered");
+
+        assertThat(queues(64, "skip work k")).contains("--yes");
+        assertThat(queues(0, "peek work")).contains("payload\tpoison");
+        assertThat(queues(0, "skip work k --yes")).contains("dropped");
+
+        awaitProcessed("2", "3");
+    }
+
+    @Test
+    void aRepeatedSkipDoesNotTakeTheNextMessage() throws Exception {
+        declare("work", ELASTIC);
+        publish("", "work", Map.of("customer", "k"), "1", "2");
+        String body = "{\"key\":\"k\",\"if_sequence\":"
+                + api.get(KEYS + "first?key=k").json().get("sequence") + "}";
+
+        api.post(KEYS + "skip", body).expect(200);
+        api.post(KEYS + "skip", body).expect(409);
+
+        assertThat(drain("work")).containsExactly("2");
+    }
+
+    @Test
+    void aPlainQueueListsItsFailingMessagesByRoutingKey() throws Exception {
+        declare("work", RETRY);
+        assertThat(stick("k").path("key").asText()).isEqualTo("work");
+        assertThat(queues(69, "pause work work")).contains("only an elastic queue");
+
+        queues(0, "skip work work");
+
+        await().until(() -> channel.messageCount("dead") == 1);
+        assertThat(drain("dead")).containsExactly("poison");
+    }
+
+    @Test
+    void countsAreForMonitoringAndKeysForReaders() throws Exception {
+        declareRetrying("classic");
+        stick("secret");
+
+        Api monitor = user("^$", ".*");
+        assertThat(monitor.get("queues/%2F/work").text())
+                .contains("\"stuck_keys\":1")
+                .doesNotContain("secret");
+        assertThat(monitor.get("overview").json().at("/stuck_queues/0/name").asText())
+                .isEqualTo("work");
+        monitor.get(KEYS + "stuck").expect(401);
+        monitor.get(KEYS + "first?key=secret").expect(401);
+        monitor.post(KEYS + "skip", "{\"key\":\"secret\"}").expect(401);
+        Api reader = user("work", "^$");
+        reader.get(KEYS + "stuck").expect(200);
+        reader.post(KEYS + "pause", "{\"key\":\"secret\"}").expect(401);
+
+        Scrape scrape = Scrape.of(broker.prometheusPort(), "/metrics");
+        Map<String, String> labels = Map.of("vhost", "/", "queue", "work");
+        assertThat(scrape.value("jumpmq_stuck_keys", labels)).isEqualTo(1);
+        assertThat(scrape.value("jumpmq_stuck_parked_messages", labels)).isEqualTo(3);
+        assertThat(scrape.value("jumpmq_stuck_oldest_seconds", labels)).isPositive();
+    }
+
+    @Test
+    void mistakesAreRefused() throws Exception {
+        declare("work", ELASTIC);
+        api.post(KEYS + "pause", "{}").expect(400);
+        api.post(KEYS + "skip", "{\"key\":\"k\",\"dry_run\":true}").expect(400);
+        assertThat(queues(65, "skip work k")).contains("no message has this key");
+        queues(65, "peek dead --key k");
+        queues(65, "stuck none");
+        queues(64, "skip work k --dry-run");
+        queues(64, "peek work 1 --key k");
+        queues(64, "pause work");
+    }
+}
