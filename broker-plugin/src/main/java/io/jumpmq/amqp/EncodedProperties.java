@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,15 @@ public final class EncodedProperties {
         return has(properties, PropertiesCodec.TIMESTAMP)
                 ? ByteBuffer.wrap(properties).getLong(at(properties, PropertiesCodec.TIMESTAMP))
                 : null;
+    }
+
+    /** The message id as it came; null if there is none. */
+    public static byte @Nullable [] messageId(byte[] properties) {
+        if (!has(properties, PropertiesCodec.MESSAGE_ID)) {
+            return null;
+        }
+        int at = at(properties, PropertiesCodec.MESSAGE_ID);
+        return Arrays.copyOfRange(properties, at + 1, after(properties, at, PropertiesCodec.MESSAGE_ID));
     }
 
     /** The headers, none if there are none. */

@@ -120,7 +120,7 @@ class DiskStoreTest {
             tell(unused -> {
                 MessageQueue made =
                         new MessageQueue("q", rules, this, store.messages().open(1, loop, this), loop.nowMillis());
-                made.recover(recovered, () -> {});
+                made.recover(recovered, 0, () -> {});
                 queue.complete(made);
             });
             queue.join();

@@ -223,6 +223,8 @@ public final class IgnoredSettings {
             return null;
         } else if (known.contains(key) || known.contains(PREFIX + key)) {
             return "use the name " + (known.contains(key) ? key : PREFIX + key);
+        } else if (key.equals("message-deduplication")) {
+            return "to discard messages with a repeated id, set x-deduplication-window on the queue";
         } else if (key.startsWith("ha-")) {
             return "mirroring is not supported; only quorum queues are replicated";
         } else if (key.equals("queue-mode") || key.equals("queue-version") || key.startsWith("max-in-memory-")) {

@@ -133,7 +133,10 @@ public final class QueueArguments {
                 given.truth("x-single-active-consumer"),
                 consumerTimeout(),
                 declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights) : null,
-                RetryArguments.settings(declared, policy));
+                RetryArguments.settings(declared, policy),
+                QueueOption.DEDUPLICATION_WINDOW.value(declared.arguments(), policy) instanceof Long millis
+                        ? millis
+                        : 0);
     }
 
     /** A negative limit means none: the other of argument and policy counts then, but not the server's default. */

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public enum QueueOption {
     BALANCE("balance", Values.words(Balance.TEXTS.toArray(String[]::new))),
+    DEDUPLICATION_WINDOW("deduplication-window", Values.integers(1, MAX_MILLIS)),
     RETRY_TYPE("delayed-retry-type", Values.words("disabled", "all", "failed", "returned")),
     RETRY_MIN("delayed-retry-min", Values.integers(0, MAX_MILLIS)),
     RETRY_MAX("delayed-retry-max", Values.integers(0, MAX_MILLIS)),

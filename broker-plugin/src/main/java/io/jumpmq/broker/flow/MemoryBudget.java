@@ -32,6 +32,7 @@ public final class MemoryBudget {
     private final Runnable onSpent;
     private final Signal alarmChanges = new Signal();
     private final ConnectionMemory connections;
+    private final IdMemory ids = new IdMemory();
     private final AtomicLong heldBytes = new AtomicLong();
     private volatile boolean spent;
     private volatile long keepBytes;
@@ -49,6 +50,7 @@ public final class MemoryBudget {
         this.onSpent = onSpent;
         this.connections = new ConnectionMemory(connectionBytes, this);
         this.keepBytes = keepBytes(0, limitBytes);
+        ids.follow(limitBytes);
     }
 
     /** What connections hold of it. */
@@ -76,6 +78,7 @@ public final class MemoryBudget {
     public void limit(long bytes) {
         requireNotNegative(bytes);
         limitBytes = bytes;
+        ids.follow(bytes);
         add(0);
     }
 
@@ -123,6 +126,13 @@ public final class MemoryBudget {
         return false;
     }
 
+    /** Notes that a queue's message ids have changed their size, and returns how much they may take. Any thread. */
+    public long resizeIds(long fromBytes, long toBytes) {
+        long allowedBytes = ids.resize(fromBytes, toBytes);
+        add(toBytes - fromBytes);
+        return allowedBytes;
+    }
+
     /** Withdraws a waiter of {@link #reserve}. */
     public void cancel(Runnable waiter) {
         synchronized (waiters) {
@@ -151,9 +161,9 @@ public final class MemoryBudget {
         return Math.min(ceiling < 0 ? Long.MAX_VALUE : ceiling, Long.MAX_VALUE / 2) - held;
     }
 
-    /** Beyond which queues page out. */
+    /** Beyond which queues page out. Message ids do not count towards it. */
     private long atHandBytes() {
-        return Math.min(limitBytes / 2, MAX_AT_HAND_BYTES);
+        return Math.min(Math.max(0, limitBytes - ids.heldBytes()) / 2, MAX_AT_HAND_BYTES);
     }
 
     /**
@@ -161,7 +171,7 @@ public final class MemoryBudget {
      * what may be at hand. So many queues share what one alone may have, and none of them gets long. Any thread.
      */
     public long throttleBytes() {
-        return Math.max(MIN_THROTTLE_BYTES, atHandBytes() / 16 - heldBytes.get());
+        return Math.max(MIN_THROTTLE_BYTES, atHandBytes() / 16 - heldBytes.get() + ids.heldBytes());
     }
 
     /** How much one queue should hold at most, if it can page out. Any thread. */
@@ -174,7 +184,7 @@ public final class MemoryBudget {
             // Publishers are stopped so that queues drain, which they should not do a message at a time.
             return SOME_BYTES;
         }
-        return held > atHandBytes() ? Math.min(SOME_BYTES, limit / 8) : atHandBytes() / 2;
+        return held - ids.heldBytes() > atHandBytes() ? Math.min(SOME_BYTES, limit / 8) : atHandBytes() / 2;
     }
 
     /** Whether publishers have to wait. Any thread. */

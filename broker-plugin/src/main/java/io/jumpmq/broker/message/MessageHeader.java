@@ -2,6 +2,7 @@ package io.jumpmq.broker.message;
 
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +64,12 @@ public abstract class MessageHeader {
     /** What its publisher tells it from others by, as text; null if there is nothing. */
     public @Nullable String messageId() {
         return properties().messageId();
+    }
+
+    /** The {@link #messageId} in bytes, which also tell ids apart that are not valid UTF-8. */
+    public byte @Nullable [] messageIdBytes() {
+        String id = messageId();
+        return id == null ? null : id.getBytes(StandardCharsets.UTF_8);
     }
 
     /** What it is an answer to, as text; null if there is nothing. */

@@ -7,7 +7,6 @@ import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 
 /** Reads a queue's messages without delivering them, from its memory and its log. On the queue's loop. */
 final class Browsing {
@@ -50,11 +49,7 @@ final class Browsing {
     }
 
     private void add(LogListener.Loaded loaded) {
-        LongStream.concat(
-                        loaded.messages().stream().mapToLong(LogListener.Stored::position),
-                        loaded.unreadable().stream().mapToLong(LogListener.Unreadable::position))
-                .max()
-                .ifPresent(last -> next = Math.min(next, last + 1));
+        loaded.last().ifPresent(last -> next = Math.min(next, last + 1));
         for (LogListener.Stored stored : loaded.messages()) {
             if (stored.death() == null && !stored.isState()) {
                 page.putIfAbsent(stored.position(), stored);

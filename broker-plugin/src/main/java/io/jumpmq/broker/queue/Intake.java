@@ -5,6 +5,8 @@ import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.dedup.Deduplication;
+import io.jumpmq.broker.queue.dedup.MessageId;
 import io.jumpmq.broker.queue.delivery.Deliveries;
 import io.jumpmq.broker.queue.delivery.Feed;
 import io.jumpmq.broker.queue.forward.DeadLettering;
@@ -26,6 +28,7 @@ final class Intake {
     private final QueueStorage storage;
     private final QueueOutput output;
     private final QueueCounters counters;
+    private final Deduplication window;
 
     Intake(
             Backlog ready,
@@ -34,7 +37,8 @@ final class Intake {
             DeadLettering deadLetters,
             QueueStorage storage,
             QueueOutput output,
-            QueueCounters counters) {
+            QueueCounters counters,
+            Deduplication window) {
         this.ready = ready;
         this.feed = feed;
         this.deliveries = deliveries;
@@ -42,6 +46,7 @@ final class Intake {
         this.storage = storage;
         this.output = output;
         this.counters = counters;
+        this.window = window;
     }
 
     /** See {@link MessageQueue#publish}. */
@@ -52,11 +57,18 @@ final class Intake {
             boolean redelivered,
             @Nullable PublishTicket ticket,
             long nowMillis) {
+        MessageId id = window.idOf(message);
+        if (id != null && window.discard(id, message, ticket, nowMillis)) {
+            return true;
+        }
         if (wouldOverflow(settings, message)) {
             refuse(settings, message, ticket, nowMillis);
             return false;
         }
         counters.published++;
+        if (id != null) {
+            window.prepare(message, nowMillis);
+        }
         QueueEntry entry = newEntry(message, stamp, nowMillis);
         if (redelivered) {
             entry.markPossiblyAcquired();
@@ -64,17 +76,20 @@ final class Intake {
         }
         QueueConsumer consumer = feed.passThrough(entry);
         if (consumer != null) {
-            if (consumer.noAck()) {
+            if (consumer.noAck() && id == null) {
                 PublishTicket.accept(ticket); // It leaves in this moment: nothing to store.
             } else {
-                storage.store(entry, ticket);
+                store(id, entry, ticket, nowMillis);
             }
             deliveries.deliver(consumer, entry);
-        } else if (feed.limits().forbidWaiting() && settings.deadLetterExchange() == null && !output.isReplicated()) {
+        } else if (id == null
+                && feed.limits().forbidWaiting()
+                && settings.deadLetterExchange() == null
+                && !output.isReplicated()) {
             PublishTicket.accept(ticket); // It had to be delivered at once or not at all: nothing to store either.
             deadLetters.die(entry, DeathReason.EXPIRED);
         } else {
-            storage.store(entry, ticket);
+            store(id, entry, ticket, nowMillis);
             storage.countHeaders(entry);
             ready.append(entry);
             feed.dropOverflow();
@@ -82,6 +97,15 @@ final class Intake {
             feed.followUp(deliveries, nowMillis);
         }
         return true;
+    }
+
+    /** A message with an id is stored even if it leaves at once: that makes its id safe. */
+    private void store(@Nullable MessageId id, QueueEntry entry, @Nullable PublishTicket ticket, long nowMillis) {
+        if (id == null) {
+            storage.store(entry, ticket);
+        } else {
+            window.store(id, entry, ticket, nowMillis);
+        }
     }
 
     private QueueEntry newEntry(Message message, @Nullable Stamp stamp, long nowMillis) {

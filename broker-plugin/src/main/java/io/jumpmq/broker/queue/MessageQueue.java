@@ -12,6 +12,8 @@ import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.backlog.UnusedReason;
 import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.dedup.Deduplication;
+import io.jumpmq.broker.queue.dedup.IdRecovery;
 import io.jumpmq.broker.queue.delay.DelayBacklog;
 import io.jumpmq.broker.queue.delay.DelayFeed;
 import io.jumpmq.broker.queue.delivery.Claimable;
@@ -51,6 +53,7 @@ import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +84,7 @@ public final class MessageQueue {
     private final Consumers consumers;
     private final Retries retries;
     private final Deliveries deliveries;
+    private final Deduplication window;
     private final Intake intake;
     private final Lease lease;
     private final QueueStatistics statistics;
@@ -122,7 +126,8 @@ public final class MessageQueue {
         }
         this.retries = new Retries(settings, ready, storage);
         this.deliveries = new Deliveries(ready, feed, unacked, consumers, deadLetters, retries, storage, counters);
-        this.intake = new Intake(ready, feed, deliveries, deadLetters, storage, output, counters);
+        this.window = new Deduplication(settings.deduplicationMillis(), storage, output, counters);
+        this.intake = new Intake(ready, feed, deliveries, deadLetters, storage, output, counters, window);
         this.lease = new Lease(consumers);
         this.statistics =
                 new QueueStatistics(ready, unacked, consumers, deadLetters, forwarding, retries, storage, counters);
@@ -404,6 +409,7 @@ public final class MessageQueue {
         }
         settings = next;
         if (!isClosed) {
+            window.adopt(next.deduplicationMillis(), nowMillis);
             feed.adopt(next, nowMillis);
             retries.adopt(next, nowMillis);
             deadLetters.adopt(next);
@@ -423,6 +429,7 @@ public final class MessageQueue {
         deadLetters.flush();
         long dropped = statistics.messages();
         close();
+        window.close(PublishTicket::accepted);
         storage.deleteQueue();
         for (QueueConsumer consumer : consumers.removeAll()) {
             consumer.endpoint().cancelled(consumer);
@@ -433,6 +440,7 @@ public final class MessageQueue {
     /** Forgets all messages and consumers, and leaves the log as it is. Publishers that wait are {@linkplain PublishTicket#abandoned told}. */
     public void abandon() {
         close();
+        window.close(PublishTicket::abandoned);
         storage.abandon();
         consumers.removeAll();
     }
@@ -472,13 +480,14 @@ public final class MessageQueue {
         forwarding.retry(nowMillis);
         deadLetters.send();
         consumers.tick(nowMillis);
+        window.tick(nowMillis);
         deliveries.deliverReady(nowMillis);
     }
 
     /** When {@link #tick} has something to do; {@link Long#MAX_VALUE}: never. Any call may change it. */
     public long nextDeadline() {
         return Math.min(
-                Math.min(lease.endMillis(), consumers.awaitedUntilMillis()),
+                Math.min(Math.min(lease.endMillis(), window.nextDeadline()), consumers.awaitedUntilMillis()),
                 Math.min(forwarding.retryAtMillis(), Math.min(retries.nextDueMillis(), feed.nextDeadline())));
     }
 
@@ -488,18 +497,21 @@ public final class MessageQueue {
      * Takes over what the log has from before this queue began. Nothing may be published until {@code then} runs, which
      * is at once unless state records must be read.
      */
-    public void recover(LogListener.Recovered recovered, Runnable then) {
+    public void recover(LogListener.Recovered recovered, long nowMillis, Runnable then) {
         publishFrom(recovered.end());
-        new LogReplay(storage.log(), () -> isClosed, this::stateRecovered, this::stateLost)
-                .read(recovered.states(), () -> {
-                    restore(recovered);
-                    then.run();
-                });
+        LogReplay replay = new LogReplay(storage.log(), () -> isClosed);
+        IdRecovery ids = new IdRecovery(window, storage, nowMillis);
+        Consumer<LogListener.Stored> states = this::stateRecovered;
+        Runnable finish = () -> {
+            restore(recovered);
+            then.run();
+        };
+        replay.read(recovered.states(), states.andThen(ids::visit), this::stateLost, () -> ids.finish(replay, finish));
     }
 
     /** The same, on a log that answers reads at once. */
     void recover(LogListener.Recovered recovered) {
-        recover(recovered, () -> {});
+        recover(recovered, 0, () -> {});
     }
 
     private void stateRecovered(LogListener.Stored record) {
@@ -567,6 +579,7 @@ public final class MessageQueue {
      */
     public long noteSeen() {
         feed.saveTable();
+        window.saveTransient();
         return ready.noteSeen(unacked.count() > 0, nextPosition());
     }
 

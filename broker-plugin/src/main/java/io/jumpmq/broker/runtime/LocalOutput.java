@@ -139,6 +139,11 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     }
 
     @Override
+    public long holdIds(long bytes) {
+        return memory.holdIds(bytes);
+    }
+
+    @Override
     public long keepBytes() {
         return context.memory().keepBytes();
     }

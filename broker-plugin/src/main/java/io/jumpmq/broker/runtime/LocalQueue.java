@@ -127,7 +127,7 @@ final class LocalQueue implements QueueLeader {
         if (!mailbox.isClosed() && deletion.isOpen()) {
             core.publishFrom(firstPosition);
             core.update(queue.settings(), loop.nowMillis());
-            core.recover(recovered, () -> serve(firstPosition));
+            core.recover(recovered, loop.nowMillis(), () -> serve(firstPosition));
         }
     }
 

@@ -6,7 +6,6 @@ import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
-import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -96,12 +95,7 @@ final class PendingResumption {
         log.read(first, (int) Math.min(limits.readMessages(), end - first), limits.readBytes(), loaded -> {
             loaded.messages().forEach(visitor);
             loaded.unreadable().forEach(damaged -> unreadable.add(damaged.position()));
-            long reached = Math.max(
-                    loaded.messages().stream().mapToLong(Stored::position).max().orElse(-1),
-                    loaded.unreadable().stream()
-                            .mapToLong(LogListener.Unreadable::position)
-                            .max()
-                            .orElse(-1));
+            long reached = loaded.last().orElse(-1);
             scan(log, limits, reached < 0 ? end : reached + 1, end, skip, visitor, then);
         });
     }

@@ -24,6 +24,7 @@ final class QueueMemory {
     /** What the budget counts for this queue. */
     private long reportedBytes;
 
+    private long idBytes;
     private long sampledMillis;
     private long sampledDeliveries;
     private long fastUntilMillis;
@@ -44,6 +45,13 @@ final class QueueMemory {
         boolean isGranted = budget.reserve(bytes, outstandingBytes, onRelease);
         reportedBytes += isGranted ? bytes : 0;
         return isGranted;
+    }
+
+    /** See {@code QueueOutput.holdIds}. */
+    long holdIds(long bytes) {
+        long before = idBytes;
+        idBytes = bytes;
+        return budget.resizeIds(before, bytes);
     }
 
     /** The queue has been deleted or abandoned. */

@@ -58,6 +58,11 @@ public final class BasicFormat implements MessageFormat {
         }
 
         @Override
+        public byte @Nullable [] messageIdBytes() {
+            return EncodedProperties.messageId(encoded());
+        }
+
+        @Override
         public FieldTable headers() {
             return EncodedProperties.headers(encoded());
         }

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
@@ -16,6 +16,7 @@ final class Letter {
     private int priority = -1;
     private @Nullable String expiration;
     private boolean crowded;
+    private @Nullable String id;
 
     private Letter(String body) {
         this.body = body;
@@ -27,6 +28,12 @@ final class Letter {
 
     Letter key(String routingKey) {
         key = routingKey;
+        return this;
+    }
+
+    /** Each character becomes one byte. */
+    Letter id(String messageId) {
+        id = messageId;
         return this;
     }
 
@@ -81,8 +88,11 @@ final class Letter {
             flags |= 1 << 8;
             shortString(values, expiration);
         }
+        if (id != null || crowded) {
+            flags |= 1 << 7;
+            shortString(values, id == null ? "id" : id);
+        }
         if (crowded) {
-            shortString(values, "id");
             values.writeBytes(new byte[8]);
             for (int i = 0; i < 4; i++) {
                 shortString(values, "x");
@@ -97,6 +107,6 @@ final class Letter {
 
     private static void shortString(ByteArrayOutputStream out, String text) {
         out.write(text.length());
-        out.writeBytes(text.getBytes(US_ASCII));
+        out.writeBytes(text.getBytes(ISO_8859_1));
     }
 }

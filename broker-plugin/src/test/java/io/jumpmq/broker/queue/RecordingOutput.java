@@ -22,6 +22,20 @@ final class RecordingOutput implements QueueOutput {
     int defaultDeliveryLimit = Integer.MAX_VALUE;
     boolean hasCredit = true;
     boolean hasMemory = true;
+    long idBytes;
+    long maxIdBytes = Long.MAX_VALUE;
+    boolean mayStoreState = true;
+
+    @Override
+    public long holdIds(long bytes) {
+        idBytes = bytes;
+        return maxIdBytes;
+    }
+
+    @Override
+    public boolean mayStoreState() {
+        return mayStoreState;
+    }
 
     @Override
     public boolean hasCredit() {

@@ -25,6 +25,7 @@ final class Rules {
     private boolean singleActiveConsumer;
     private @Nullable ElasticSettings elastic;
     private RetrySettings retry = RetrySettings.NONE;
+    private long deduplicationMillis;
 
     static Rules plain() {
         return new Rules();
@@ -116,6 +117,11 @@ final class Rules {
         return this;
     }
 
+    Rules deduplicating(long windowMillis) {
+        deduplicationMillis = windowMillis;
+        return this;
+    }
+
     QueueSettings settings() {
         return new QueueSettings(
                 quorum,
@@ -134,6 +140,7 @@ final class Rules {
                 singleActiveConsumer,
                 OptionalLong.empty(),
                 elastic,
-                retry);
+                retry,
+                deduplicationMillis);
     }
 }

@@ -105,6 +105,10 @@ final class RecordingClient implements SimulatedClient.Listener {
         return this;
     }
 
+    int unconfirmed() {
+        return unconfirmed.size();
+    }
+
     void awaitConfirms() {
         cluster.await("confirms", unconfirmed::isEmpty);
     }

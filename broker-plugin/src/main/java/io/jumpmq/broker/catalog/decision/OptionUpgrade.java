@@ -55,12 +55,14 @@ public final class OptionUpgrade {
                     ReplyCode.PRECONDITION_FAILED,
                     "node '" + command.member().name() + "' runs version "
                             + command.member().version()
-                            + ", which does not support this cluster's policies or delivery limits: upgrade the node");
+                            + ", which does not support this cluster's policies or queue arguments: upgrade the node");
         }
     }
 
     private static boolean isUnreadable(VirtualHost vhost) {
-        return vhost.queues().stream().anyMatch(queue -> limitsClassicQueue(queue.arguments()))
+        return vhost.queues().stream()
+                        .anyMatch(queue -> limitsClassicQueue(queue.arguments())
+                                || queue.settings().deduplicationMillis() > 0)
                 || vhost.policies().stream()
                         .flatMap(OptionUpgrade::optionsOf)
                         .findAny()

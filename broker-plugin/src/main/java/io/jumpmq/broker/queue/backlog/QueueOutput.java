@@ -49,6 +49,11 @@ public interface QueueOutput extends ForwardOutput {
     /** The queue has something for the operator's log. */
     default void report(QueueEvent event) {}
 
+    /** Reports the memory that the deduplication window takes, and returns how much it may take. */
+    default long holdIds(long bytes) {
+        return Long.MAX_VALUE;
+    }
+
     /** Whether all nodes can read {@code StateRecords}. */
     default boolean mayStoreState() {
         return true;

@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.ArrayDeque;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Puts a queue's messages into its log and takes them out again, and accounts for where they are. */
@@ -34,6 +35,7 @@ public final class QueueStorage {
     /** The persistent messages, paged-out ones included. */
     public final Sum persistent = new Sum();
 
+    private LongConsumer beforeRemoval = position -> {};
     private long nextPosition;
     private long oldestRemoved = Long.MAX_VALUE;
     private long headerBytes;
@@ -87,6 +89,15 @@ public final class QueueStorage {
 
     /** Appends a new message to the log if it is persistent, and confirms it once it is safe. */
     public void store(QueueEntry entry, @Nullable PublishTicket ticket) {
+        store(entry, ticket, true);
+    }
+
+    /** As {@link #store}, but a persistent message's confirm waits for the log even if it leaves the queue before. */
+    public void storeUntilSafe(QueueEntry entry, @Nullable PublishTicket ticket) {
+        store(entry, ticket, false);
+    }
+
+    private void store(QueueEntry entry, @Nullable PublishTicket ticket, boolean mayConfirmEarly) {
         if (!isPersistent(entry.message())) {
             if (logsEverything) {
                 log(entry);
@@ -96,18 +107,28 @@ public final class QueueStorage {
         }
         entry.logged = true;
         countPersistent(entry);
-        if (ticket != null) {
-            entry.confirm = new PendingConfirm(entry.position(), ticket);
-            becomingDurable.add(entry.confirm);
+        PendingConfirm confirm = ticket == null ? null : new PendingConfirm(entry.position(), ticket);
+        if (confirm != null) {
+            entry.confirm = mayConfirmEarly ? confirm : null;
+            becomingDurable.add(confirm);
         }
         if (log.append(entry, true)) {
-            confirm(entry.confirm);
+            confirm(confirm);
         }
+    }
+
+    /** Sets the listener that receives the highest position before the log deletes messages, or marks one as dead. */
+    public void beforeRemoval(LongConsumer listener) {
+        beforeRemoval = listener;
     }
 
     /** Sets whether transient messages are appended too, when they are published or come back as dead letters. */
     public void setLogsEverything(boolean on) {
         logsEverything = on;
+    }
+
+    public boolean logsEverything() {
+        return logsEverything;
     }
 
     /** Appends a message as transient, unless the log has it. */
@@ -119,7 +140,7 @@ public final class QueueStorage {
         }
     }
 
-    private boolean isPersistent(Message message) {
+    public boolean isPersistent(Message message) {
         return isDurable && (isQuorum || message.header().persistent());
     }
 
@@ -152,6 +173,7 @@ public final class QueueStorage {
     public void recordDeath(QueueEntry entry) {
         DeathReason death = entry.death();
         if (entry.logged && death != null) {
+            beforeRemoval.accept(entry.position());
             log.died(entry, death);
         }
     }
@@ -259,6 +281,7 @@ public final class QueueStorage {
         entry.setDeath(null);
         if (entry.logged) {
             entry.logged = false;
+            beforeRemoval.accept(entry.position());
             log.delete(entry.position());
         }
     }
@@ -343,6 +366,7 @@ public final class QueueStorage {
 
     /** Deletes all messages below {@code end} from the log, except the spared ones. */
     public void deleteAll(long end, NavigableSet<Long> spared) {
+        beforeRemoval.accept(end - 1);
         hasUnreadable = false;
         long from = 0;
         NavigableSet<Long> kept = new TreeSet<>(spared);

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery; empty: as long as the server says,
  *     0: for ever
  * @param elastic null unless it spreads keys over its consumers
+ * @param deduplicationMillis how long a message id marks later messages as duplicates; 0: not at all
  */
 public record QueueSettings(
         boolean quorum,
@@ -42,7 +43,8 @@ public record QueueSettings(
         boolean singleActiveConsumer,
         OptionalLong consumerTimeoutMillis,
         @Nullable ElasticSettings elastic,
-        RetrySettings retry) {
+        RetrySettings retry,
+        long deduplicationMillis) {
 
     /** A queue that is not elastic. */
     public QueueSettings(
@@ -78,7 +80,8 @@ public record QueueSettings(
                 singleActiveConsumer,
                 consumerTimeoutMillis,
                 null,
-                RetrySettings.NONE);
+                RetrySettings.NONE,
+                0);
     }
 
     /** What is dropped or refused when a queue is full. */

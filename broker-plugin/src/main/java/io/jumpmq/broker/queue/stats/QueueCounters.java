@@ -8,7 +8,7 @@ import java.util.Arrays;
  * read at any time and sees each number as it was a moment ago.
  */
 public final class QueueCounters {
-    private static final int NUMBERS = 13;
+    private static final int NUMBERS = 17;
 
     public long published;
     public long refused;
@@ -23,6 +23,16 @@ public final class QueueCounters {
     private long expired;
     private long tooMany;
     private long deliveredTooOften;
+
+    /** Messages that the deduplication window has discarded. */
+    public long duplicates;
+
+    /** Ids that have left the window early, for lack of memory. */
+    public long evictedIds;
+
+    // The only two numbers that can fall: the ids in the window, and its length in effect.
+    public long ids;
+    public long windowMillis;
 
     /** Of a queue that has done nothing yet. */
     public QueueCounters() {}
@@ -44,6 +54,10 @@ public final class QueueCounters {
         counters.expired = all[10];
         counters.tooMany = all[11];
         counters.deliveredTooOften = all[12];
+        counters.duplicates = all[13];
+        counters.evictedIds = all[14];
+        counters.ids = all[15];
+        counters.windowMillis = all[16];
         return counters;
     }
 
@@ -62,7 +76,11 @@ public final class QueueCounters {
             rejected,
             expired,
             tooMany,
-            deliveredTooOften
+            deliveredTooOften,
+            duplicates,
+            evictedIds,
+            ids,
+            windowMillis
         };
     }
 

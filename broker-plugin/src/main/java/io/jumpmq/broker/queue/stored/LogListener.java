@@ -2,6 +2,8 @@ package io.jumpmq.broker.queue.stored;
 
 import io.jumpmq.broker.message.Message;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** What a log has to say to a queue. */
@@ -27,6 +29,14 @@ public interface LogListener {
         /** All could be read. */
         public Loaded(int ticket, List<Stored> messages) {
             this(ticket, messages, List.of(), false);
+        }
+
+        /** The highest position, readable or not. */
+        public OptionalLong last() {
+            return LongStream.concat(
+                            messages.stream().mapToLong(Stored::position),
+                            unreadable.stream().mapToLong(Unreadable::position))
+                    .max();
         }
     }
 

@@ -1,0 +1,28 @@
+package io.jumpmq.broker.flow;
+
+/**
+ * The part of a {@link MemoryBudget} that deduplication windows take. Ids cannot be paged out, so they get at most half
+ * of it. A queue may use what the others leave, and can always claim an equal share. Any thread.
+ */
+final class IdMemory {
+    private long limitBytes;
+    private int queues;
+    private volatile long heldBytes;
+
+    /** The limit never falls: operators lower the budget to pause publishers, which then resend. */
+    synchronized void follow(long budgetBytes) {
+        limitBytes = Math.max(limitBytes, budgetBytes / 2);
+    }
+
+    long heldBytes() {
+        return heldBytes;
+    }
+
+    /** Notes that a queue's ids have changed their size, and returns how much they may take. */
+    synchronized long resize(long fromBytes, long toBytes) {
+        queues += Long.signum(toBytes) - Long.signum(fromBytes);
+        long othersBytes = heldBytes - fromBytes;
+        heldBytes = othersBytes + toBytes;
+        return Math.max(limitBytes / Math.max(1, queues), limitBytes - othersBytes);
+    }
+}

@@ -1,0 +1,188 @@
+package io.jumpmq.broker.queue.dedup;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.log.PublishTicket;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StateSlot;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue's deduplication window. An id is as durable as its message: that of a transient message is lost in a restart,
+ * and never discards a persistent message.
+ */
+public final class Deduplication {
+    private static final int MAX_IDS = 16_000_000;
+
+    /** The memory of an id, with its share of the table. */
+    private static final int ID_BYTES = 32;
+
+    private static final int MOVED_PAGE_IDS = 1024;
+
+    /** How often a queue with ids deletes expired pages, and adapts to its share of memory. */
+    private static final long SWEEP_MILLIS = 1_000;
+
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private final QueueStorage storage;
+    private final QueueOutput output;
+    private final QueueCounters counters;
+    private final IdSet persistentIds = new IdSet();
+    private final IdSet transientIds = new IdSet();
+    final IdLog log;
+
+    /** The publishers of duplicates, until the log is safe. */
+    private final ArrayDeque<PublishTicket> waiting = new ArrayDeque<>(0);
+
+    private long windowMillis;
+    private long maxIds = IdSet.CHUNK_IDS;
+    private long sweepAtMillis = NEVER;
+
+    /** When the last id was accepted that the limit has evicted. */
+    private long evictedMillis = Long.MIN_VALUE;
+
+    /** @param windowMillis 0: the queue does not deduplicate */
+    public Deduplication(long windowMillis, QueueStorage storage, QueueOutput output, QueueCounters counters) {
+        this.windowMillis = windowMillis;
+        this.storage = storage;
+        this.output = output;
+        this.counters = counters;
+        this.log = new IdLog(persistentIds, storage.states());
+        storage.beforeRemoval(log::beforeRemoval);
+        counters.windowMillis = windowMillis;
+    }
+
+    /** Applies a new window, also to the ids that the queue has. */
+    public void adopt(long nextWindowMillis, long nowMillis) {
+        expire(nowMillis);
+        windowMillis = nextWindowMillis;
+        sweep(nowMillis);
+    }
+
+    /** Null if the message has no id, or the queue does not deduplicate. */
+    public @Nullable MessageId idOf(Message message) {
+        return windowMillis == 0 ? null : MessageId.of(message.header());
+    }
+
+    /** Returns whether a message is a duplicate. If so, confirms it once the first message is safe. */
+    public boolean discard(MessageId id, Message message, @Nullable PublishTicket ticket, long nowMillis) {
+        expire(nowMillis);
+        boolean isKnown = persistentIds.contains(id) || (!storage.isPersistent(message) && transientIds.contains(id));
+        if (!isKnown) {
+            return false;
+        }
+        counters.duplicates++;
+        if (ticket != null) {
+            waiting.add(ticket);
+            storage.log().whenSafe(() -> PublishTicket.accept(waiting.poll()));
+        }
+        return true;
+    }
+
+    /** Must precede {@link #store}, and the choice of the message's position. */
+    public void prepare(Message message, long nowMillis) {
+        if (storage.isPersistent(message)) {
+            log.beforeAppend(storage.nextPosition(), nowMillis);
+        }
+    }
+
+    /** Stores a new message and remembers its id. */
+    public void store(MessageId id, QueueEntry entry, @Nullable PublishTicket ticket, long nowMillis) {
+        storage.storeUntilSafe(entry, ticket);
+        if (entry.persistent) {
+            log.appended(entry.position());
+        }
+        add(entry.persistent ? persistentIds : transientIds, id, nowMillis);
+        sweepAtMillis = Math.min(sweepAtMillis, nowMillis + SWEEP_MILLIS);
+        report(nowMillis);
+    }
+
+    /** Takes an id that the log has, perhaps twice, and perhaps from a node whose clock is ahead. */
+    void restore(MessageId id, boolean persistent, long acceptedMillis, long nowMillis) {
+        IdSet ids = persistent ? persistentIds : transientIds;
+        if (acceptedMillis > nowMillis - windowMillis && !ids.contains(id)) {
+            add(ids, id, Math.min(acceptedMillis, nowMillis));
+        }
+    }
+
+    private void add(IdSet ids, MessageId id, long millis) {
+        ids.add(id, millis);
+        if (ids.end() % IdSet.CHUNK_IDS == 0 || size() == IdSet.CHUNK_IDS) {
+            account();
+        }
+        evict();
+    }
+
+    private int size() {
+        return persistentIds.size() + transientIds.size();
+    }
+
+    private void account() {
+        long allowedBytes = output.holdIds(persistentIds.bytes() + transientIds.bytes());
+        maxIds = Math.max(IdSet.CHUNK_IDS, Math.min(MAX_IDS, allowedBytes / ID_BYTES));
+    }
+
+    private void evict() {
+        while (size() > maxIds) {
+            IdSet older = persistentIds.oldestMillis() < transientIds.oldestMillis() ? persistentIds : transientIds;
+            evictedMillis = older.oldestMillis();
+            older.removeOldest();
+            counters.evictedIds++;
+        }
+    }
+
+    private void expire(long nowMillis) {
+        persistentIds.removeUntil(nowMillis - windowMillis);
+        transientIds.removeUntil(nowMillis - windowMillis);
+    }
+
+    private void report(long nowMillis) {
+        counters.ids = size();
+        counters.windowMillis = nowMillis - Math.max(evictedMillis, nowMillis - windowMillis);
+    }
+
+    public long nextDeadline() {
+        return sweepAtMillis;
+    }
+
+    public void tick(long nowMillis) {
+        if (nowMillis >= sweepAtMillis) {
+            sweep(nowMillis);
+        }
+    }
+
+    void sweep(long nowMillis) {
+        expire(nowMillis);
+        account();
+        evict();
+        log.trim();
+        report(nowMillis);
+        sweepAtMillis = size() == 0 ? NEVER : nowMillis + SWEEP_MILLIS;
+    }
+
+    /** If the queue moves with its transient messages, the log needs their ids too. */
+    public void saveTransient() {
+        if (!storage.logsEverything()) {
+            return;
+        }
+        for (long from = transientIds.first(); from < transientIds.end(); from += MOVED_PAGE_IDS) {
+            byte[] page = IdPage.encode(0, transientIds, from, Math.min(from + MOVED_PAGE_IDS, transientIds.end()));
+            storage.states().append(StateSlot.IDS, page, false, List.of());
+        }
+    }
+
+    /** Forgets all ids, leaves the log as it is, and answers the publishers that wait. */
+    public void close(Consumer<PublishTicket> answer) {
+        storage.beforeRemoval(position -> {});
+        expire(NEVER);
+        account();
+        sweepAtMillis = NEVER;
+        waiting.forEach(answer);
+        waiting.clear();
+    }
+}

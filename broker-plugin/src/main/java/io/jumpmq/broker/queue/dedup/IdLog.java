@@ -1,0 +1,104 @@
+package io.jumpmq.broker.queue.dedup;
+
+import io.jumpmq.broker.queue.log.StateRecords;
+import io.jumpmq.broker.queue.log.StateSlot;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Keeps the ids of persistent messages in the queue's log. A stored message holds its own id, so the two become safe
+ * together. Before the message leaves the log, the id is copied to a page, which therefore follows the message.
+ *
+ * <p>The messages whose ids are in no page are the <i>tail</i>. They lie within {@link #TAIL_POSITIONS} and {@link
+ * #TAIL_MILLIS} of the last page, where a start finds them.
+ */
+final class IdLog {
+    static final int TAIL_POSITIONS = 1024;
+    static final int TAIL_MILLIS = 100;
+
+    // Small pages are merged when they have so many ids in all, or are so many.
+    private static final int MERGE_IDS = 1000;
+    private static final int MERGE_PAGES = 256;
+
+    private static final long NO_TAIL = Long.MAX_VALUE;
+
+    /** @param end the sequence number after its last id */
+    private record Page(long position, long end) {}
+
+    private final IdSet ids;
+    private final StateRecords states;
+    private final ArrayDeque<Page> pages = new ArrayDeque<>(0);
+
+    // The last pages, which are not merged yet: their number, and the sequence number of their first id.
+    private int smallPages;
+    private long smallFrom;
+
+    private long tailPosition = NO_TAIL;
+    private long pageMillis = Long.MIN_VALUE;
+    private long lastMillis;
+
+    IdLog(IdSet ids, StateRecords states) {
+        this.ids = ids;
+        this.states = states;
+    }
+
+    /** Writes a page unless a start would find a message that is appended now. */
+    void beforeAppend(long nextPosition, long nowMillis) {
+        lastMillis = nowMillis;
+        if (pages.isEmpty()
+                || nextPosition - pages.getLast().position > TAIL_POSITIONS
+                || nowMillis - TAIL_MILLIS > pageMillis) {
+            write();
+        }
+    }
+
+    /** The log has a message at this position, and the set has its id. */
+    void appended(long position) {
+        tailPosition = Math.min(tailPosition, position);
+    }
+
+    /** Messages up to this position may be deleted next, or marked as dead. */
+    void beforeRemoval(long position) {
+        if (position >= tailPosition) {
+            write();
+        }
+    }
+
+    private void write() {
+        long from = pages.isEmpty() ? ids.first() : pages.getLast().end;
+        smallFrom = smallPages == 0 ? from : smallFrom;
+        List<Long> merged = new ArrayList<>();
+        if (ids.end() - smallFrom >= MERGE_IDS || smallPages >= MERGE_PAGES) {
+            from = smallFrom;
+            for (; smallPages > 0; smallPages--) {
+                merged.add(pages.removeLast().position);
+            }
+        } else {
+            smallPages++;
+        }
+        byte[] page = IdPage.encode(lastMillis, ids, from, ids.end());
+        pages.add(new Page(states.append(StateSlot.IDS, page, true, merged), ids.end()));
+        pageMillis = lastMillis;
+        tailPosition = NO_TAIL;
+    }
+
+    /** A start has added the ids of the page at this position to the set. */
+    void recovered(long position) {
+        pages.add(new Page(position, ids.end()));
+    }
+
+    /** Deletes each page whose ids have left the set, once the ids that were its tail have left it too. */
+    void trim() {
+        while (!pages.isEmpty()) {
+            Page oldest = pages.remove();
+            if ((pages.isEmpty() ? ids.end() : pages.element().end) > ids.first()) {
+                pages.addFirst(oldest);
+                return;
+            }
+            states.delete(oldest.position);
+            smallPages = Math.min(smallPages, pages.size());
+        }
+        tailPosition = NO_TAIL;
+    }
+}

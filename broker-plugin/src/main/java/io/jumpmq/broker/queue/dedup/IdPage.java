@@ -1,0 +1,33 @@
+package io.jumpmq.broker.queue.dedup;
+
+import java.nio.ByteBuffer;
+import java.util.function.ObjLongConsumer;
+
+/** The content of a state record with ids: a time, then each id with its own time. All fields have eight bytes. */
+final class IdPage {
+    private static final int ID_BYTES = 3 * Long.BYTES;
+
+    private IdPage() {}
+
+    /** Encodes the ids between two sequence numbers, as far as the set still has them. */
+    static byte[] encode(long millis, IdSet ids, long from, long to) {
+        long first = Math.max(from, ids.first());
+        ByteBuffer page = ByteBuffer.allocate(Long.BYTES + (int) (to - first) * ID_BYTES);
+        page.putLong(millis);
+        for (long sequence = first; sequence < to; sequence++) {
+            MessageId id = ids.id(sequence);
+            page.putLong(id.high()).putLong(id.low()).putLong(ids.millis(sequence));
+        }
+        return page.array();
+    }
+
+    /** Visits each id with its time, and returns the page's time. */
+    static long decode(byte[] encoded, ObjLongConsumer<MessageId> visitor) {
+        ByteBuffer page = ByteBuffer.wrap(encoded);
+        long millis = page.getLong();
+        while (page.hasRemaining()) {
+            visitor.accept(new MessageId(page.getLong(), page.getLong()), page.getLong());
+        }
+        return millis;
+    }
+}

@@ -1,0 +1,59 @@
+package io.jumpmq.broker.queue.dedup;
+
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.log.LogReplay;
+import io.jumpmq.broker.queue.log.StateSlot;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+
+/** Refills a queue's window at its start: from the pages of its {@link IdLog}, and then from the tail. */
+public final class IdRecovery {
+    private static final long NO_PAGE = -1;
+
+    private final Deduplication window;
+    private final QueueStorage storage;
+    private final long nowMillis;
+    private long pagePosition = NO_PAGE;
+    private long pageMillis;
+
+    public IdRecovery(Deduplication window, QueueStorage storage, long nowMillis) {
+        this.window = window;
+        this.storage = storage;
+        this.nowMillis = nowMillis;
+    }
+
+    /** Takes the log's next state record. */
+    public void visit(Stored record) {
+        if (!StateSlot.IDS.has(record)) {
+            return;
+        }
+        long millis = IdPage.decode(
+                record.message().body(),
+                (id, accepted) -> window.restore(id, record.persistent(), accepted, nowMillis));
+        if (record.persistent()) {
+            window.log.recovered(record.position());
+            pagePosition = record.position();
+            pageMillis = millis;
+        } else {
+            storage.states().delete(record.position()); // It has served its move.
+        }
+    }
+
+    /** Reads the tail after the last state record, and then runs an action. */
+    public void finish(LogReplay replay, Runnable then) {
+        long end = pagePosition == NO_PAGE ? 0 : pagePosition + 1 + IdLog.TAIL_POSITIONS;
+        replay.readRange(pagePosition + 1, end, this::visitTail, () -> {
+            window.sweep(nowMillis);
+            then.run();
+        });
+    }
+
+    /** A dead message in the tail was refused: the death of an accepted one writes a page first. */
+    private void visitTail(Stored stored) {
+        boolean wasAccepted = !stored.isState() && stored.persistent() && stored.death() == null;
+        MessageId id = wasAccepted ? window.idOf(stored.message()) : null;
+        if (id != null) {
+            window.restore(id, true, pageMillis + IdLog.TAIL_MILLIS, nowMillis);
+            window.log.appended(stored.position());
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.jumpmq.broker.queue.dedup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.dynatrace.hash4j.hashing.HashValue128;
+import com.dynatrace.hash4j.hashing.Hasher128;
+import com.dynatrace.hash4j.hashing.Hashing;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The XXH3-128 hash of a message's id. It is stored, so its derivation must not change. */
+public record MessageId(long high, long low) {
+    private static final String HEADER = "x-deduplication-header";
+    private static final Hasher128 HASHER = Hashing.xxh3_128();
+
+    /** Null if the message has no id, or an empty one. A dead letter has none, since it may return to its queue. */
+    static @Nullable MessageId of(MessageHeader header) {
+        FieldTable headers = header.headers();
+        if (headers.has("x-death")) {
+            return null;
+        }
+        Object value = headers.get(HEADER);
+        byte[] id = value == null ? null : bytes(value);
+        if (id == null || id.length == 0) {
+            id = header.messageIdBytes();
+        }
+        if (id == null || id.length == 0) {
+            return null;
+        }
+        HashValue128 hash = HASHER.hashBytesTo128Bits(id);
+        return new MessageId(hash.getMostSignificantBits(), hash.getLeastSignificantBits());
+    }
+
+    /** A number counts as its text, because clients choose different widths for one value. */
+    private static byte[] bytes(Object value) {
+        if (value instanceof LongString text) {
+            return text.bytes();
+        } else if (value instanceof byte[] bytes) {
+            return bytes;
+        }
+        return value instanceof Number
+                ? value.toString().getBytes(UTF_8)
+                : FieldTable.of(Map.of(HEADER, value)).encoded();
+    }
+}

@@ -1,0 +1,147 @@
+package io.jumpmq.cluster.failover;
+
+import static io.jumpmq.cluster.ThreeBrokers.LEADER;
+import static io.jumpmq.cluster.ThreeBrokers.STABLE;
+import static io.jumpmq.cluster.ThreeBrokers.THIRD;
+import static io.jumpmq.cluster.failover.RecordingClient.numbers;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Message ids follow their queue through crashes, failovers, catch-up and moves. */
+class DeduplicationFailoverTest extends FailoverScenario {
+    private static final String WINDOW = "x-deduplication-window";
+    private static final Map<String, Object> ARGUMENTS = Map.of(WINDOW, 3_600_000);
+
+    private RecordingClient send(RecordingClient publisher, int from, int to, MessageProperties properties) {
+        for (String id : numbers(from, to)) {
+            publisher.publish(Q, List.of(id), properties.with(FieldTable.of(Map.of("x-deduplication-header", id))));
+        }
+        return publisher;
+    }
+
+    private void send(int from, int to, MessageProperties properties) {
+        send(connect().confirming(), from, to, properties).awaitConfirms();
+    }
+
+    private void send(int from, int to) {
+        send(from, to, SimulatedClient.PERSISTENT);
+    }
+
+    private List<String> take() {
+        RecordingClient consumer = connect().consume(Q, 0, true);
+        cluster.run(500);
+        consumer.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
+        return consumer.bodies();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNewLeaderKnowsConsumedAndWaitingIds(boolean elastic) {
+        cluster.declareQuorum(Q, Map.of(WINDOW, "3600000", "x-elastic", elastic));
+        send(0, 20);
+        assertThat(take()).isEqualTo(numbers(0, 20));
+        send(15, 30);
+
+        cluster.crash(LEADER);
+        cluster.awaitFailover(Q);
+        send(0, 40);
+
+        assertThat(take()).isEqualTo(numbers(20, 40));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aResendIsStoredOnceHoweverManyFollowersHadTheFirst(int reached) {
+        cluster.declareQuorum(Q, ARGUMENTS);
+        RecordingClient lost = connect(LEADER).confirming();
+        List.of(STABLE, THIRD).subList(reached, 2).forEach(follower -> cluster.cut(LEADER, follower));
+        send(send(lost, 0, 10, SimulatedClient.PERSISTENT), 0, 10, SimulatedClient.PERSISTENT);
+        cluster.run(200);
+        assertThat(lost.unconfirmed()).isEqualTo(reached == 2 ? 0 : 20);
+
+        cluster.crash(LEADER);
+        cluster.awaitFailover(Q);
+        send(0, 12);
+
+        assertThat(take()).isEqualTo(numbers(0, 12));
+    }
+
+    @Test
+    void aFormerLeaderLosesTheIdsOfItsLostMessagesAndCopiesTheOthers() throws IOException {
+        cluster.declareQuorum(Q, ARGUMENTS);
+        RecordingClient lost = connect(LEADER).confirming();
+        cluster.cut(LEADER, STABLE);
+        cluster.cut(LEADER, THIRD);
+        for (int id = 20; id < 22; id++) {
+            send(lost, id, id + 1, SimulatedClient.PERSISTENT);
+            cluster.run(200);
+        }
+        cluster.crash(LEADER);
+        cluster.breakLanes(LEADER, STABLE);
+        cluster.breakLanes(LEADER, THIRD);
+        cluster.awaitFailover(Q);
+        send(0, 20);
+        assertThat(take()).isEqualTo(numbers(0, 20));
+
+        cluster.start(LEADER);
+        cluster.await(
+                "catch-up", () -> cluster.queue(STABLE, Q).replicas().inSync().size() == 3);
+        cluster.beginHandOver(Q, LEADER);
+        cluster.await("the hand-over", () -> cluster.isLedBy(Q, LEADER));
+        send(0, 22);
+
+        assertThat(take()).isEqualTo(numbers(20, 22));
+    }
+
+    @Test
+    void aClassicQueueMovesWithAllIdsAndRestartsWithThoseOfPersistentMessages() throws IOException {
+        cluster.declare(LEADER, Q, false, ARGUMENTS);
+        send(0, 5);
+        assertThat(take()).isEqualTo(numbers(0, 5));
+        send(5, 10);
+        send(10, 15, MessageProperties.NONE);
+
+        cluster.beginMove(Q, THIRD);
+        cluster.await("the move", () -> cluster.isLedBy(Q, THIRD));
+        send(0, 16, MessageProperties.NONE);
+        assertThat(take()).isEqualTo(numbers(5, 16));
+
+        send(0, 1); // Its confirm follows a flush of the deletions.
+        cluster.run(2_000);
+        cluster.crash(THIRD);
+        cluster.start(THIRD);
+        cluster.await("readiness", () -> cluster.isReady(THIRD));
+        send(0, 16, MessageProperties.NONE);
+
+        assertThat(take()).isEqualTo(numbers(10, 16));
+    }
+
+    @Test
+    void aDeadLetterReturnsThroughARetryQueue() {
+        String exchange = "x-dead-letter-exchange";
+        String key = "x-dead-letter-routing-key";
+        cluster.declare(THIRD, "retry", false, Map.of(WINDOW, 60_000, exchange, "", key, Q, "x-message-ttl", 50));
+        cluster.declareQuorum(Q, Map.of(WINDOW, 60_000, exchange, "", key, "retry"));
+        RecordingClient consumer = connect().consume(Q, 0, false);
+        send(0, 1);
+
+        for (int attempt = 1; attempt < 3; attempt++) {
+            consumer.awaitDeliveries(attempt);
+            consumer.send(new Method.BasicReject(attempt, false));
+            send(0, 1);
+        }
+        cluster.run(1_000);
+
+        assertThat(consumer.bodies()).containsExactly("0", "0", "0");
+    }
+}
