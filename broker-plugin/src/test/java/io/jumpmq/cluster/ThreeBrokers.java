@@ -150,6 +150,18 @@ public final class ThreeBrokers {
         listeners.add(listener);
     }
 
+    /** Queue lanes that open from now on announce this protocol version. Version 1 announces none. */
+    public void speakQueueProtocol(int version) {
+        int hello = 1;
+        cluster.links().filterExtensions((extension, content) -> {
+            if (extension != hello || content.readableBytes() != Integer.BYTES) {
+                return true;
+            }
+            content.setInt(content.readerIndex(), version);
+            return version > 1;
+        });
+    }
+
     public long nowMillis() {
         return cluster.nowMillis();
     }

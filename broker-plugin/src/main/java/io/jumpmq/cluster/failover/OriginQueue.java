@@ -231,6 +231,7 @@ final class OriginQueue {
             } else if (next.hasEnded()) {
                 giveBack(next.port, answered.value().consumers(), settlements.granted(claimed, answered.value()));
             } else {
+                publishes.attach(next);
                 consumers.resumed(resumed, answered.value());
                 settlements.resumed(next.port, claimed, resumption.claims(), answered.value());
                 open(next, answered.value());
@@ -254,7 +255,7 @@ final class OriginQueue {
     private void open(Attachment leader, Resumed resumed) {
         epoch = resumed.epoch();
         interrupted = null;
-        publishes.attach(leader);
+
         open(leader, resumed.nextPosition());
     }
 

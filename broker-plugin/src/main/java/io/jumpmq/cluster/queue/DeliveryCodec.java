@@ -5,7 +5,7 @@ import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.netty.buffer.ByteBuf;
 
-/** Encodes a delivery without its attempt: both ends of a lane count deliveries instead. */
+/** Encodes a delivery without its attempt, which older releases do not send. */
 final class DeliveryCodec {
     /** A bit of the delivery count: a bucket follows. Only elastic queues set it, which nodes of earlier versions never use. */
     private static final int HAS_BUCKET = Integer.MIN_VALUE;

@@ -2,6 +2,7 @@ package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
@@ -12,6 +13,7 @@ final class HostedConsumer implements Subscriber {
     private final HostedDeliveries deliveries;
     private final Outbox outbox;
     private final LeaderPort queue;
+    private final @Nullable HostedAttachment attachment;
     private final long number;
     private final boolean noAck;
     private final boolean isMember;
@@ -25,10 +27,17 @@ final class HostedConsumer implements Subscriber {
     /** Null unless it came with a resumption. */
     Parting.@Nullable Identity identity;
 
-    HostedConsumer(HostedDeliveries deliveries, Outbox outbox, LeaderPort queue, long number, Subscription terms) {
+    HostedConsumer(
+            HostedDeliveries deliveries,
+            Outbox outbox,
+            LeaderPort queue,
+            @Nullable HostedAttachment attachment,
+            long number,
+            Subscription terms) {
         this.deliveries = deliveries;
         this.outbox = outbox;
         this.queue = queue;
+        this.attachment = attachment;
         this.number = number;
         this.noAck = terms.noAck();
         this.isMember = terms.member().token() != 0;
@@ -70,6 +79,11 @@ final class HostedConsumer implements Subscriber {
     }
 
     @Override
+    public @Nullable DeliveryHolder holder() {
+        return attachment;
+    }
+
+    @Override
     public void subscribed(ConsumeOutcome outcome) {
         Numbers.CONSUME_OUTCOMES.write(outbox.begin(Report.SUBSCRIBED, number), outcome);
         outbox.end();
@@ -81,7 +95,7 @@ final class HostedConsumer implements Subscriber {
     @Override
     public void delivered(Delivery delivery) {
         if (!hasLeft) {
-            deliveries.write(outbox.begin(Report.DELIVERY, number), queue, delivery, noAck);
+            deliveries.write(outbox.begin(Report.DELIVERY, number), queue, attachment, delivery, noAck);
             outbox.end();
         } else {
             deliveries.returnLate(queue, delivery, noAck);

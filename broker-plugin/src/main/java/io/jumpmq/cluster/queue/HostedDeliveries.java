@@ -15,8 +15,8 @@ import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
-import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.cluster.link.MessageWriter;
+import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.value.MessageProperties;
@@ -25,29 +25,36 @@ import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/** The consumers and unsettled deliveries that one remote origin has at this node's leaders. */
+/** Serves one remote origin's consumers and gets, and passes its settlements to this node's leaders. */
 final class HostedDeliveries {
-    private record Held(LeaderPort queue, Delivery delivery) {}
 
     private final Loop loop;
     private final Outbox outbox;
     private final DropCounters drops;
-    /** Stands for the message of a claimed delivery, of which its queue reads only position and attempt. */
-    private final Supplier<Message> stub;
+    /** Stands for the message in a settlement, of which a leader reads only position and attempt. */
+    private final Message stub;
 
     private final MessageWriter writer = new MessageWriter();
 
     /** By their numbers at the origin. */
     private final LongObjectMap<HostedConsumer> consumers = new LongObjectHashMap<>();
 
-    private final UnackedDeliveries<Held> held = new UnackedDeliveries<>();
+    /** By store id. An origin of an older release has none. */
+    private final LongObjectMap<HostedAttachment> attachments = new LongObjectHashMap<>();
+
+    /** Null once the origin has announced protocol version 4. */
+    private @Nullable OldOriginAdapter oldOrigin;
 
     /** Leaders to which a delivery was returned because its consumer had already left. */
     private final Set<LeaderPort> late = new HashSet<>();
@@ -58,19 +65,55 @@ final class HostedDeliveries {
     private boolean isOver;
     private boolean isStandbyCheckScheduled;
 
-    HostedDeliveries(Loop loop, Outbox outbox, DropCounters drops, List<MessageFormat> formats) {
-        this.stub = () -> formats.get(0).message("", new byte[0], MessageProperties.NONE, new byte[0]);
+    HostedDeliveries(
+            Loop loop, Outbox outbox, DropCounters drops, List<MessageFormat> formats, OldOriginAdapter oldOrigin) {
+        this.oldOrigin = oldOrigin;
+        this.stub = formats.get(0).message("", new byte[0], MessageProperties.NONE, new byte[0]);
         this.drops = drops;
         this.loop = loop;
         this.outbox = outbox;
     }
 
+    void noteVersion4() {
+        oldOrigin = null;
+    }
+
+    // Attachments.
+
+    /** Returns null for an origin of an older release. */
+    @Nullable HostedAttachment attach(long id, LeaderPort leader) {
+        if (oldOrigin == null) {
+            attachments.put(id, new HostedAttachment(leader));
+        }
+        return attachments.get(id);
+    }
+
+    void detach(long id) {
+        HostedAttachment attachment = attachments.remove(id);
+        if (attachment != null) {
+            attachment.isDetached = true;
+            release(attachment);
+        }
+    }
+
+    /** A detached origin settles nothing more, because the next leader on this node may reuse the attempts. */
+    private void release(HostedAttachment attachment) {
+        Map<LeaderPort, Parting> partings = new HashMap<>();
+        for (HostedConsumer consumer : attachment.resumed) {
+            if (consumers.remove(consumer.number()) != null) {
+                add(partings, consumer);
+            }
+        }
+        attachment.takeBack(partings);
+        partings.values().forEach(parting -> parting.release(loop));
+    }
+
     // Consumers.
 
-    void subscribe(LeaderPort queue, ByteBuf in) {
+    void subscribe(long id, LeaderPort queue, ByteBuf in) {
         long number = in.readLong();
         Subscription terms = ResumptionCodec.readTerms(in);
-        HostedConsumer consumer = new HostedConsumer(this, outbox, queue, number, terms);
+        HostedConsumer consumer = new HostedConsumer(this, outbox, queue, attachments.get(id), number, terms);
         consumer.register(queue.subscribe(loop, terms, consumer));
         host(consumer);
     }
@@ -108,12 +151,17 @@ final class HostedDeliveries {
      * @param suspended what the origin left at this leader when its last lane broke
      * @param ifClosed receives what the origin has at the leader, if this lane closes before the answer
      */
-    void resume(ResumptionCodec.Received received, Parting suspended, long requestId, Receiver<Parting> ifClosed) {
+    void resume(
+            ResumptionCodec.Received received,
+            @Nullable HostedAttachment attachment,
+            Parting suspended,
+            long requestId,
+            Receiver<Parting> ifClosed) {
         LeaderPort leader = suspended.leader;
         List<HostedConsumer> hosted = new ArrayList<>();
         List<Resumption.Consumer> resumed = new ArrayList<>();
         for (ResumptionCodec.ReceivedConsumer one : received.consumers()) {
-            HostedConsumer consumer = new HostedConsumer(this, outbox, leader, one.number(), one.terms());
+            HostedConsumer consumer = new HostedConsumer(this, outbox, leader, attachment, one.number(), one.terms());
             consumer.identity = new Parting.Identity(one.terms(), one.subscribedMillis());
             long replaces = suspended.consumers.getOrDefault(
                     one.replaces(), suspended.resumed.getOrDefault(consumer.identity, 0L));
@@ -121,27 +169,39 @@ final class HostedDeliveries {
             resumed.add(new Resumption.Consumer(
                     one.terms(), consumer, one.servedEpoch(), one.subscribedMillis(), replaces));
         }
-        Resumption.Replaced replaced =
-                new Resumption.Replaced(List.copyOf(suspended.consumers.values()), suspended.deliveries, null);
+        Resumption.Replaced replaced = new Resumption.Replaced(
+                List.copyOf(suspended.consumers.values()), suspended.deliveries, suspended.holder);
         Resumption resumption =
                 new Resumption(received.origin(), received.resendFrom(), resumed, received.claims(), replaced);
         resuming.add(leader);
         leader.resume(loop, resumption, reply -> {
             resuming.remove(leader);
             if (reply instanceof Answered<Resumed> answered) {
-                onResumed(leader, hosted, received.claims(), answered.value());
-            } else if (!suspended.consumers.isEmpty() || !suspended.deliveries.isEmpty()) {
+                onResumed(leader, attachment, hosted, received.claims(), answered.value());
+            } else if (!suspended.isEmpty()) {
                 suspended.release(loop);
             }
             if (isOver) {
                 ifClosed.receive(takeBack().stream().findAny().orElseGet(() -> new Parting(leader)));
             }
-            outbox.answer(requestId, reply, ResumptionCodec::write);
+            outbox.answer(requestId, reply, this::write);
         });
     }
 
+    private void write(ByteBuf out, Resumed answer) {
+        if (oldOrigin == null) {
+            Wire.writeList(
+                    out, answer.attempts().stream().filter(Resumed::isGranted).toList(), ByteBuf::writeInt);
+        }
+        ResumptionCodec.write(out, answer);
+    }
+
     private void onResumed(
-            LeaderPort leader, List<HostedConsumer> hosted, List<Resumption.Claim> claims, Resumed answer) {
+            LeaderPort leader,
+            @Nullable HostedAttachment attachment,
+            List<HostedConsumer> hosted,
+            List<Resumption.Claim> claims,
+            Resumed answer) {
         for (int i = 0; i < hosted.size(); i++) {
             HostedConsumer consumer = hosted.get(i);
             consumer.register(answer.consumers().get(i));
@@ -149,12 +209,21 @@ final class HostedDeliveries {
                 host(consumer);
             }
         }
-        Message message = stub.get();
+        List<Delivery> granted = new ArrayList<>();
         for (int i = 0; i < claims.size(); i++) {
             int attempt = answer.attempts().get(i);
             if (Resumed.isGranted(attempt)) {
-                held.add(new Held(leader, new Delivery(message, claims.get(i).position(), attempt, 0, 0)));
+                granted.add(new Delivery(stub, claims.get(i).position(), attempt, 0, 0));
             }
+        }
+        if (attachment == null) {
+            granted.forEach(delivery -> Objects.requireNonNull(oldOrigin).delivered(leader, delivery));
+            return;
+        }
+        attachment.resumed.addAll(hosted);
+        attachment.assign(loop, granted);
+        if (attachment.isDetached) {
+            release(attachment);
         }
     }
 
@@ -219,12 +288,7 @@ final class HostedDeliveries {
                 add(partings, consumer);
             }
         }
-        TagRuns.read(in, tag -> {
-            Held delivery = held.take(tag);
-            if (delivery != null) {
-                add(partings, delivery);
-            }
-        });
+        read(in, true, addTo(partings));
         long requestId = in.readLong();
         partings.remove(queue);
         partings.values().forEach(atFormerLeader -> atFormerLeader.close(loop, exit, closed -> {}));
@@ -240,8 +304,9 @@ final class HostedDeliveries {
         }
     }
 
-    private static void add(Map<LeaderPort, Parting> partings, Held delivery) {
-        partings.computeIfAbsent(delivery.queue, Parting::new).deliveries.add(delivery.delivery);
+    private static BiConsumer<LeaderPort, Delivery> addTo(Map<LeaderPort, Parting> partings) {
+        return (queue, delivery) ->
+                partings.computeIfAbsent(queue, Parting::new).deliveries.add(delivery);
     }
 
     /** Answers only after the leader has also requeued the deliveries that were in flight. */
@@ -265,73 +330,86 @@ final class HostedDeliveries {
 
     // Deliveries.
 
-    void get(LeaderPort queue, ByteBuf in) {
+    void get(long id, LeaderPort queue, ByteBuf in) {
         boolean noAck = in.readBoolean();
         long requestId = in.readLong();
-        queue.get(loop, noAck, reply -> onFetched(queue, noAck, requestId, reply));
+        HostedAttachment attachment = attachments.get(id);
+        queue.get(loop, noAck, reply -> onFetched(queue, attachment, noAck, requestId, reply));
     }
 
-    private void onFetched(LeaderPort queue, boolean noAck, long requestId, QueueReply<Fetched> reply) {
-        if (isOver) {
+    private void onFetched(
+            LeaderPort queue,
+            @Nullable HostedAttachment attachment,
+            boolean noAck,
+            long requestId,
+            QueueReply<Fetched> reply) {
+        if (isOver || (attachment != null && attachment.isDetached)) {
             if (reply instanceof Answered<Fetched> answered && answered.value().delivery() != null) {
                 returnLate(queue, answered.value().delivery(), noAck);
             }
+            outbox.answer(requestId, new QueueReply.Unreachable<>(), (out, none) -> {});
             return;
         }
         outbox.answer(requestId, reply, (out, fetched) -> {
             out.writeInt(fetched.left());
             out.writeBoolean(fetched.delivery() != null);
             if (fetched.delivery() != null) {
-                write(out, queue, fetched.delivery(), noAck);
+                write(out, queue, attachment, fetched.delivery(), noAck);
+                if (attachment != null && !noAck) {
+                    attachment.assign(loop, List.of(fetched.delivery()));
+                }
             }
         });
     }
 
-    /** Writes a delivery, and records it until it is settled. */
-    void write(ByteBuf out, LeaderPort queue, Delivery delivery, boolean noAck) {
-        if (!noAck) {
-            held.add(new Held(queue, delivery));
+    void write(ByteBuf out, LeaderPort queue, @Nullable HostedAttachment attachment, Delivery delivery, boolean noAck) {
+        if (!noAck && oldOrigin != null) {
+            oldOrigin.delivered(queue, delivery);
+        } else if (!noAck) {
+            Objects.requireNonNull(attachment).hasDeliveries = true;
+            out.writeInt(delivery.attempt());
         }
         DeliveryCodec.write(out, delivery, outbox.speaksVersion3(), writer);
+    }
+
+    /** Reads the deliveries that an order names. */
+    private void read(ByteBuf in, boolean areSettled, BiConsumer<LeaderPort, Delivery> visitor) {
+        OldOriginAdapter old = oldOrigin;
+        if (old != null) {
+            TagRuns.read(in, tag -> old.find(tag, areSettled, visitor));
+            return;
+        }
+        DeliveryRuns.read(
+                in,
+                (queue, position, attempt) -> visitor.accept(
+                        Objects.requireNonNull(attachments.get(queue), "a settlement without a resumption").leader,
+                        new Delivery(stub, position, attempt, 0, 0)));
     }
 
     void endTurn() {
         writer.endTurn();
     }
 
-    void annotate(long tag, MessageHeader header) {
-        Held delivery = held.take(tag);
-        if (delivery != null) {
-            held.putBack(tag, delivery);
-            delivery.queue.annotate(loop, delivery.delivery, header);
+    void annotate(ByteBuf in, Function<ByteBuf, Message> messages) {
+        Map<LeaderPort, Delivery> named = new HashMap<>();
+        if (oldOrigin != null) {
+            oldOrigin.find(in.readLong(), false, named::put);
+        } else {
+            read(in, false, named::put);
         }
+        MessageHeader header = messages.apply(in).header();
+        named.forEach((queue, delivery) -> queue.annotate(loop, delivery, header));
     }
 
     void settle(ByteBuf in) {
         Settlement how = Numbers.SETTLEMENTS.read(in);
         if (how == Settlement.ACK) {
-            TagRuns.read(in, this::acknowledge);
+            read(in, true, (queue, delivery) -> queue.settle(loop, how, delivery));
             return;
         }
-        Map<LeaderPort, List<Delivery>> returns = new LinkedHashMap<>();
-        TagRuns.read(in, tag -> {
-            Held delivery = held.take(tag);
-            if (delivery != null) {
-                if (how == Settlement.DEFER) {
-                    held.putBack(tag, delivery);
-                }
-                returns.computeIfAbsent(delivery.queue, unused -> new ArrayList<>())
-                        .add(delivery.delivery);
-            }
-        });
-        returns.forEach((queue, deliveries) -> queue.settle(loop, how, deliveries));
-    }
-
-    private void acknowledge(long tag) {
-        Held delivery = held.take(tag);
-        if (delivery != null) {
-            delivery.queue.settle(loop, Settlement.ACK, delivery.delivery);
-        }
+        Map<LeaderPort, Parting> byLeader = new LinkedHashMap<>();
+        read(in, how != Settlement.DEFER, addTo(byLeader));
+        byLeader.forEach((queue, settled) -> queue.settle(loop, how, settled.deliveries));
     }
 
     /** The lane has closed. Returns its consumers and unsettled deliveries, by leader. */
@@ -340,7 +418,10 @@ final class HostedDeliveries {
         Map<LeaderPort, Parting> partings = new LinkedHashMap<>();
         consumers.values().forEach(consumer -> add(partings, consumer));
         consumers.clear();
-        held.takeUpTo(held.nextTag() - 1, (tag, delivery) -> add(partings, delivery));
+        attachments.values().forEach(attachment -> attachment.takeBack(partings));
+        if (oldOrigin != null) {
+            oldOrigin.takeBack(addTo(partings));
+        }
         return partings.values();
     }
 }

@@ -65,6 +65,10 @@ final class HostedPublishes {
         this.routes = new RouteCheck(broker);
     }
 
+    OldOriginAdapter adapter() {
+        return adapter;
+    }
+
     RouteCheck routes() {
         return routes;
     }

@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.broker.queue.stats.QueueStat;
+import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -17,15 +18,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Speaks the protocols of earlier releases at the origin's end of a lane; {@link OldOriginAdapter} does so at the other.
+ * Speaks the protocols of earlier releases at the origin's end of a lane; {@link OldOriginAdapter} does so at the
+ * other.
  *
- * <p>Before version 4, a leader answers publishes by their count on the lane. Before version 3 it also has no
- * resumptions, and does not announce its version.
+ * <p>Before version 4, a leader identifies publishes and deliveries by their count on the lane. Before version 3 it
+ * also has no resumptions, and does not announce its version.
  */
 final class OldLeaderAdapter {
     private record Probe(Resumption resumption, boolean outlivesLane, Receiver<QueueReply<Resumed>> answer) {}
 
     private final OriginLane lane;
+    private final LeaderLink link;
     private final LeaderNode peer;
     private final Loop loop;
 
@@ -35,10 +38,14 @@ final class OldLeaderAdapter {
     /** The resumptions that wait until the peer's version is known, by queue. */
     private final Map<Long, Probe> probes = new LinkedHashMap<>();
 
-    OldLeaderAdapter(OriginLane lane, LeaderNode peer, Loop loop) {
+    /** How many deliveries that need a settlement have arrived. */
+    private long deliveries;
+
+    OldLeaderAdapter(OriginLane lane, LeaderLink link) {
         this.lane = lane;
-        this.peer = peer;
-        this.loop = loop;
+        this.link = link;
+        this.peer = link.peer();
+        this.loop = link.loop();
     }
 
     /** Sends a request that every version knows. A peer that answers it without having announced a version is old. */
@@ -82,6 +89,27 @@ final class OldLeaderAdapter {
 
     void detach(long queue) {
         probes.remove(queue);
+    }
+
+    /** Counts a delivery. Attempts continue from lane to lane, so that those of an earlier lane match nothing. */
+    int nextAttempt() {
+        deliveries++;
+        return link.nextAttempt();
+    }
+
+    /** A delivery's count on this lane; 0 or less if it came over an earlier lane. */
+    long tagOf(int attempt) {
+        return deliveries - Integer.toUnsignedLong(link.lastAttempt() - attempt);
+    }
+
+    void writeTags(ByteBuf out, DeliveryRuns runs) {
+        TagRuns tags = new TagRuns();
+        runs.forEach((queue, position, attempt) -> {
+            if (tagOf(attempt) > 0) {
+                tags.add(tagOf(attempt));
+            }
+        });
+        tags.write(out);
     }
 
     void publish(long queue, NumberedPublish publish) {

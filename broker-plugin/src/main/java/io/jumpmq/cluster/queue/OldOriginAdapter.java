@@ -1,15 +1,22 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.queue.port.ConfirmWindow;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 
-/** Answers the publishes of an origin before protocol version 4, which knows them by their count on the lane. */
+/** Serves an origin before protocol version 4, which identifies publishes and deliveries by their count on the lane. */
 final class OldOriginAdapter implements ConfirmWindow.Output {
+    private record Held(LeaderPort queue, Delivery delivery) {}
+
     private final Outbox outbox;
+    private final UnackedDeliveries<Held> held = new UnackedDeliveries<>();
     private final ConfirmWindow window = new ConfirmWindow();
 
     /** The outcomes that are not acceptances, until they are sent. */
@@ -17,6 +24,22 @@ final class OldOriginAdapter implements ConfirmWindow.Output {
 
     OldOriginAdapter(Outbox outbox) {
         this.outbox = outbox;
+    }
+
+    void delivered(LeaderPort queue, Delivery delivery) {
+        held.add(new Held(queue, delivery));
+    }
+
+    /** Looks up a delivery by its count, and forgets it if it is settled. */
+    void find(long tag, boolean isSettled, BiConsumer<LeaderPort, Delivery> visitor) {
+        Held found = isSettled ? held.take(tag) : held.get(tag);
+        if (found != null) {
+            visitor.accept(found.queue, found.delivery);
+        }
+    }
+
+    void takeBack(BiConsumer<LeaderPort, Delivery> visitor) {
+        held.takeUpTo(held.nextTag() - 1, (tag, one) -> visitor.accept(one.queue, one.delivery));
     }
 
     /** Counts a publish, and returns the receiver of its outcome. */

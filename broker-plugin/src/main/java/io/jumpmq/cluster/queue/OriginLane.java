@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 
 /**
  * The origin's end of a lane to a node that leads queues; {@link QueueHost} is the other end. When the lane closes, its
@@ -73,14 +74,11 @@ final class OriginLane implements LaneHandler {
     private final LongObjectMap<PublishLedger> ledgers = new LongObjectHashMap<>();
     private final PendingRequests requests = new PendingRequests();
     private final LongObjectMap<Consumer> consumers = new LongObjectHashMap<>();
-    private final TagRuns acknowledged = new TagRuns();
+    private final DeliveryRuns acknowledged = new DeliveryRuns();
     private Set<RemoteQueue> watched = Set.of();
     private boolean isOpen;
     private boolean isGivenUp;
     private int peerVersion = 1;
-
-    /** How many deliveries that need a settlement have arrived. */
-    private long deliveries;
 
     OriginLane(LeaderLink link, long number) {
         this.number = number;
@@ -91,7 +89,7 @@ final class OriginLane implements LaneHandler {
         this.batches = new BatchReader(peer.self());
         this.reader = new MessageReader(peer.formats());
         this.publishes = new SentPublishes(peer, loop);
-        this.adapter = new OldLeaderAdapter(this, peer, loop);
+        this.adapter = new OldLeaderAdapter(this, link);
     }
 
     boolean isOpen() {
@@ -193,7 +191,7 @@ final class OriginLane implements LaneHandler {
                     }
                     answer.receive(reply);
                 },
-                in -> ResumptionCodec.readResumed(in, numbers, claims, this::nextAttempt));
+                in -> ResumptionCodec.readResumed(in, numbers, claims, readGrantedAttempts(in)));
     }
 
     /** Subscribes to the statistics of exactly these queues. A node before version 3 is polled. */
@@ -299,35 +297,33 @@ final class OriginLane implements LaneHandler {
                 in -> consumer);
     }
 
-    void annotate(Delivery delivery, MessageHeader header) {
-        long tag = tagOf(delivery);
-        if (tag > 0) {
-            ByteBuf out = begin(Order.ANNOTATE, 0);
-            out.writeLong(tag);
-            publishes.write(out, new Message("", new byte[0], header, new byte[0]));
-            outbox.end();
-        }
-    }
-
-    void settle(Settlement how, Delivery delivery) {
-        long tag = tagOf(delivery);
-        if (tag <= 0) {
-            return;
-        } else if (how == Settlement.ACK) {
-            acknowledged.add(tag);
-            outbox.wake();
+    void annotate(long queue, Delivery delivery, MessageHeader header) {
+        ByteBuf out = begin(Order.ANNOTATE, 0);
+        if (peerVersion >= 4) {
+            writeDeliveries(out, queue, List.of(delivery));
         } else {
-            settle(how, List.of(delivery));
+            out.writeLong(adapter.tagOf(delivery.attempt()));
+        }
+        publishes.write(out, new Message("", new byte[0], header, new byte[0]));
+        outbox.end();
+    }
+
+    void settle(long queue, Settlement how, Delivery delivery) {
+        if (how != Settlement.ACK) {
+            settle(queue, how, List.of(delivery));
+        } else if (maySettle(queue)) {
+            acknowledged.add(queue, delivery);
+            outbox.wake();
         }
     }
 
-    void settle(Settlement how, List<Delivery> settled) {
+    void settle(long queue, Settlement how, List<Delivery> settled) {
         if (how == Settlement.DEFER && !speaksVersion2()) {
             return; // The final settlement frees the prefetch slot.
         }
         ByteBuf out = begin(Order.SETTLE, 0);
         Numbers.SETTLEMENTS.write(out, peerVersion >= 4 ? how : how.withoutRetry());
-        runsOf(settled).write(out);
+        writeDeliveries(out, queue, settled);
         outbox.end();
     }
 
@@ -340,7 +336,8 @@ final class OriginLane implements LaneHandler {
         if (!acknowledged.isEmpty()) {
             ByteBuf out = outbox.begin(Order.SETTLE, 0);
             Numbers.SETTLEMENTS.write(out, Settlement.ACK);
-            acknowledged.write(out);
+            writeRuns(out, acknowledged);
+            acknowledged.clear();
             outbox.end();
         }
     }
@@ -350,7 +347,7 @@ final class OriginLane implements LaneHandler {
                 begin(exit == ConsumerExit.INTERRUPTED && speaksVersion2() ? Order.INTERRUPT : Order.CLOSE, queue);
         out.writeInt(leaving.size());
         leaving.forEach(out::writeLong);
-        runsOf(unsettled).write(out);
+        writeDeliveries(out, queue, unsettled);
         endRequest(
                 out,
                 reply -> {
@@ -365,26 +362,33 @@ final class OriginLane implements LaneHandler {
         peer.forget(consumer);
     }
 
-    private TagRuns runsOf(List<Delivery> settled) {
-        TagRuns runs = new TagRuns();
-        settled.stream().mapToLong(this::tagOf).filter(tag -> tag > 0).sorted().forEach(runs::add);
-        return runs;
+    /** The leader has taken back the deliveries of an origin that has detached; an older one has to get them back. */
+    private boolean maySettle(long queue) {
+        return peerVersion < 4 || ledgers.containsKey(queue);
     }
 
-    // Deliveries are known here by the attempts that their link counts on from lane to lane.
+    private void writeDeliveries(ByteBuf out, long queue, List<Delivery> deliveries) {
+        DeliveryRuns runs = new DeliveryRuns();
+        if (maySettle(queue)) {
+            deliveries.forEach(delivery -> runs.add(queue, delivery));
+        }
+        writeRuns(out, runs);
+    }
 
-    /** The number of a delivery on this lane; 0 or less: it came by an earlier one, whose leader has taken it back. */
-    private long tagOf(Delivery delivery) {
-        return deliveries - Integer.toUnsignedLong(link.lastAttempt() - delivery.attempt());
+    private void writeRuns(ByteBuf out, DeliveryRuns runs) {
+        if (peerVersion >= 4) {
+            runs.write(out);
+        } else {
+            adapter.writeTags(out, runs);
+        }
     }
 
     Delivery delivery(ByteBuf in, boolean noAck) {
-        return DeliveryCodec.read(in, noAck ? 0 : nextAttempt(), reader);
+        return DeliveryCodec.read(in, noAck ? 0 : peerVersion >= 4 ? in.readInt() : adapter.nextAttempt(), reader);
     }
 
-    private int nextAttempt() {
-        deliveries++;
-        return link.nextAttempt();
+    private IntSupplier readGrantedAttempts(ByteBuf in) {
+        return peerVersion >= 4 ? Wire.readList(in, ByteBuf::readInt).iterator()::next : adapter::nextAttempt;
     }
 
     // Reports.

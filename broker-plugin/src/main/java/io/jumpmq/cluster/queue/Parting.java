@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Consumers of another node that leave one leader, and the deliveries that return to it. */
 final class Parting {
@@ -28,14 +30,29 @@ final class Parting {
 
     final List<Delivery> deliveries = new ArrayList<>();
 
+    /** Its deliveries return too, by the leader's own record. */
+    @Nullable DeliveryHolder holder;
+
     Parting(LeaderPort leader) {
         this.leader = leader;
     }
 
+    boolean isEmpty() {
+        return consumers.isEmpty() && deliveries.isEmpty() && holder == null;
+    }
+
     /** Ends the subscriptions, and returns the deliveries without counting them: their consumers may yet claim and settle them. */
     void release(Loop from) {
+        interrupt(from, Settlement.RELEASE);
+    }
+
+    /** Returns the deliveries before it ends the subscriptions, so that the next active consumer gets them first. */
+    void interrupt(Loop from, Settlement how) {
         consumers.values().forEach(consumer -> leader.suspend(from, consumer));
-        leader.settle(from, Settlement.RELEASE, deliveries); // First, so that the next active consumer gets them first.
+        if (holder != null) {
+            leader.settleAll(from, how, holder);
+        }
+        leader.settle(from, how, deliveries);
         leader.close(from, List.copyOf(consumers.values()), List.of(), ConsumerExit.INTERRUPTED, closed -> {});
     }
 

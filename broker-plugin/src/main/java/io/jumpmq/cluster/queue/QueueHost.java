@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
@@ -95,7 +96,7 @@ final class QueueHost implements LaneHandler {
         this.outbox = new Outbox(loop, this::endTurn);
         this.batches = new BatchReader(broker.incarnation());
         this.publishes = new HostedPublishes(broker, node, loop, outbox, formats);
-        this.deliveries = new HostedDeliveries(loop, outbox, broker.counters().drops(), formats);
+        this.deliveries = new HostedDeliveries(loop, outbox, broker.counters().drops(), formats, publishes.adapter());
         this.figures = new WatchedFigures(loop, outbox, id -> current(id).figures());
         this.absent = new UnreachableQueue(
                 "a deleted or moved queue",
@@ -121,7 +122,10 @@ final class QueueHost implements LaneHandler {
     public boolean extended(int extension, ByteBuf content) {
         switch (extension) {
             case Numbers.ROUTED_AT -> publishes.routes().read(content);
-            case Numbers.HELLO -> speaksVersion4 = true;
+            case Numbers.HELLO -> {
+                speaksVersion4 = true;
+                deliveries.noteVersion4();
+            }
             default -> {
                 return false;
             }
@@ -164,10 +168,7 @@ final class QueueHost implements LaneHandler {
         outbox.close();
         deferred.clear();
         figures.close();
-        deliveries
-                .takeBack()
-                .forEach(parting ->
-                        suspendOr(parting, () -> parting.close(loop, ConsumerExit.INTERRUPTED, returned -> {})));
+        deliveries.takeBack().forEach(parting -> suspendOr(parting, () -> parting.interrupt(loop, Settlement.REQUEUE)));
         deliveries.resuming().stream()
                 .filter(outlivingLane::containsKey)
                 .forEach(leader -> origins.expect(origin, leader));
@@ -273,10 +274,9 @@ final class QueueHost implements LaneHandler {
         switch (order) {
             case PUBLISH -> publishes.readUnnumbered(id, () -> queue(id), in).run();
             case TAKE -> publishes.take(queue(id), in);
-            case ANNOTATE ->
-                deliveries.annotate(in.readLong(), publishes.read(in).header());
+            case ANNOTATE -> deliveries.annotate(in, publishes::read);
             case SETTLE -> deliveries.settle(in);
-            case SUBSCRIBE -> deliveries.subscribe(queue(id), in);
+            case SUBSCRIBE -> deliveries.subscribe(id, queue(id), in);
             case CREDIT -> deliveries.credit(in);
             case REQUIRE_CREDIT -> deliveries.requireCredit(in);
             case SET_PREFETCH -> deliveries.setPrefetch(in);
@@ -289,7 +289,7 @@ final class QueueHost implements LaneHandler {
                 long requestId = in.readLong();
                 queue(id).delete(loop, request, reply -> outbox.answer(requestId, reply, DeletionCodec::write));
             }
-            case GET -> deliveries.get(queue(id), in);
+            case GET -> deliveries.get(id, queue(id), in);
             case PURGE -> {
                 long requestId = in.readLong();
                 queue(id).purge(loop, reply -> outbox.answer(requestId, reply, (out, purged) -> out.writeInt(purged)));
@@ -334,6 +334,7 @@ final class QueueHost implements LaneHandler {
         detach(id);
         LeaderPort leader = current(id);
         attached.put(id, leader);
+        HostedAttachment attachment = deliveries.attach(id, leader);
         publishes.attach(id);
         if (received.outlivesLane()) {
             outlivingLane.put(leader, id);
@@ -342,6 +343,7 @@ final class QueueHost implements LaneHandler {
             if (!hasEnded) {
                 deliveries.resume(
                         received,
+                        attachment,
                         origins.takeSuspended(origin, leader),
                         requestId,
                         parting -> suspendOr(parting, () -> parting.release(loop)));
@@ -352,6 +354,7 @@ final class QueueHost implements LaneHandler {
     private void detach(long id) {
         outlivingLane.remove(attached.remove(id));
         queues.remove(id);
+        deliveries.detach(id);
         publishes.detach(id);
     }
 

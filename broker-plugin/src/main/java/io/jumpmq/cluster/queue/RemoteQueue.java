@@ -241,7 +241,7 @@ final class RemoteQueue implements LeaderPort {
     public void annotate(Loop from, Delivery delivery, MessageHeader header) {
         OriginLane lane = peer.lane(from);
         if (lane != null) {
-            lane.annotate(delivery, header);
+            lane.annotate(id, delivery, header);
         }
     }
 
@@ -249,7 +249,7 @@ final class RemoteQueue implements LeaderPort {
     public void settle(Loop from, Settlement how, Delivery delivery) {
         OriginLane lane = peer.lane(from);
         if (lane != null) {
-            lane.settle(how, delivery);
+            lane.settle(id, how, delivery);
         }
     }
 
@@ -257,7 +257,7 @@ final class RemoteQueue implements LeaderPort {
     public void settle(Loop from, Settlement how, List<Delivery> deliveries) {
         OriginLane lane = peer.lane(from);
         if (lane != null) {
-            lane.settle(how, deliveries);
+            lane.settle(id, how, deliveries);
         }
     }
 

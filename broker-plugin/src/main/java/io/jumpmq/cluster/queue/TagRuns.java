@@ -4,16 +4,12 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
 
-/** A run-length encoded list of delivery tags. */
+/** A run-length encoded list of deliveries by their count on the lane, for peers before protocol version 4. */
 final class TagRuns {
     /** Pairs of a run's first tag and its length. */
     private long[] runs = new long[2];
 
     private int size;
-
-    boolean isEmpty() {
-        return size == 0;
-    }
 
     void add(long tag) {
         if (size > 0 && runs[size - 2] + runs[size - 1] == tag) {
@@ -27,13 +23,11 @@ final class TagRuns {
         runs[size++] = 1;
     }
 
-    /** Writes the list and clears it. */
     void write(ByteBuf out) {
         out.writeInt(size / 2);
         for (int i = 0; i < size; i++) {
             out.writeLong(runs[i]);
         }
-        size = 0;
     }
 
     static void read(ByteBuf in, LongConsumer reader) {

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
@@ -35,6 +36,7 @@ public final class SimulatedLinks {
     private static final String NOBODY = "connection refused";
 
     private final Simulation simulation;
+    private BiPredicate<Integer, ByteBuf> extensionFilter = (extension, content) -> true;
     private final SimulatedNetwork network;
     private final SplittableRandom random;
 
@@ -123,6 +125,11 @@ public final class SimulatedLinks {
     /** How many lanes there are, half open ones among them. */
     public int open() {
         return connections.size();
+    }
+
+    /** Sets a filter that may change the content of each extension, and drops it by returning false. */
+    public void filterExtensions(BiPredicate<Integer, ByteBuf> filter) {
+        extensionFilter = filter;
     }
 
     private record Route(Object peer, Links.Service service) {}
@@ -431,7 +438,11 @@ public final class SimulatedLinks {
 
         @Override
         public void extend(int extension, ByteBuf content) {
-            carry(content, (other, arrived) -> other.handler.extended(extension, arrived));
+            carry(content, (other, arrived) -> {
+                if (extensionFilter.test(extension, arrived)) {
+                    other.handler.extended(extension, arrived);
+                }
+            });
         }
 
         private void carry(ByteBuf content, BiConsumer<End, ByteBuf> arrival) {
