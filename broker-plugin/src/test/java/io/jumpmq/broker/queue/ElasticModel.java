@@ -298,16 +298,28 @@ final class ElasticModel {
     }
 
     /** Checks that no consumer waits for nothing. */
-    void checkBusy(Assignment assignment) {
+    void checkBusy(Assignment assignment, long knownParked) {
         Map<String, QueueConsumer> active = activeConsumers();
         for (int bucket = 0; bucket < settings.buckets(); bucket++) {
             long oldest = oldest(bucket);
             for (QueueConsumer consumer : active.values()) {
                 if (oldest != Long.MAX_VALUE && consumer.hasRoom() && owns(assignment, consumer, bucket)) {
-                    require(!isOpen(bucket, consumer, oldest), "4: not delivered", oldest);
+                    require(
+                            !isOpen(bucket, consumer, oldest) || mayAwaitUnread(bucket, consumer, knownParked),
+                            "4: not delivered",
+                            oldest);
                 }
             }
         }
+    }
+
+    /** Until the queue has read its key, a parked message that came back waits for the holder like any other. */
+    private boolean mayAwaitUnread(int bucket, QueueConsumer consumer, long knownParked) {
+        List<Item> parked =
+                ready().stream().filter(item -> retries.isParked(item.key)).toList();
+        return knownParked < parked.size()
+                && parked.stream()
+                        .anyMatch(item -> bucketOf(item) == bucket && !isOpen(bucket, consumer, item.position));
     }
 
     boolean owns(Assignment assignment, QueueConsumer consumer, int bucket) {

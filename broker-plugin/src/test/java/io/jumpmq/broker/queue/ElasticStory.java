@@ -4,6 +4,7 @@ import static io.jumpmq.broker.queue.ElasticModel.idOf;
 import static io.jumpmq.broker.queue.ElasticModel.require;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.queue.ElasticModel.Item;
 import io.jumpmq.broker.queue.ElasticModel.Unsettled;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
@@ -236,14 +237,13 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     /** Does what the queue's runtime does after each call, and checks the invariants that hold between calls. */
     private void afterCall(String step) {
         trace(step);
-        while (!deadLetters.isEmpty()) {
-            target.confirm(deadLetters.remove(0), now);
-        }
+        confirmDeadLetters();
         queue.pageOut(keepBytes);
         if (queue.nextDeadline()
                 <= now) { // Only a load can tell whether the oldest has expired, so the alarm fires at once.
             checkReceivers(snapshot().assignment());
             tick();
+            confirmDeadLetters();
         }
         ElasticSnapshot snapshot = snapshot();
         Assignment before = assignment;
@@ -258,7 +258,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         model.checkParked(queue.keys().figures(), now);
         require(queue.nextDeadline() > now, "a deadline has passed", queue.nextDeadline());
         if (log.answers.isEmpty() && hasMemory) {
-            model.checkBusy(assignment);
+            model.checkBusy(assignment, queue.keys().figures().parkedMessages());
             require(queue.ready() <= maxLength, "over the length limit", queue.ready());
         }
         if (!assignment.equals(before)) {
@@ -274,6 +274,12 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 "delivered to another than the owner",
                 bucket));
         receivers.clear();
+    }
+
+    private void confirmDeadLetters() {
+        while (!deadLetters.isEmpty()) {
+            target.confirm(deadLetters.remove(0), now);
+        }
     }
 
     private void tick() {
