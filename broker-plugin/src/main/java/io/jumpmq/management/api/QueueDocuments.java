@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.management.http.Answer;
@@ -176,7 +177,20 @@ final class QueueDocuments {
         map.put("messages_unacknowledged_ram", figures.unacknowledged());
         map.put("messages_paged_out", figures.pagedOut());
         map.put("messages_persistent", figures.persistent());
+        if (queue.settings().deduplicationMillis() > 0) {
+            map.put("deduplication", deduplication(queue, figures.counters()));
+        }
         statistics.describe(map, queue, figures, ranges);
+        return map;
+    }
+
+    private static Map<String, Long> deduplication(QueueRecord queue, QueueCounters counters) {
+        Map<String, Long> map = new LinkedHashMap<>();
+        map.put("window", queue.settings().deduplicationMillis());
+        map.put("effective_window", counters.windowMillis);
+        map.put("ids", counters.ids);
+        map.put("evicted_ids", counters.evictedIds);
+        map.put("duplicates", counters.duplicates);
         return map;
     }
 

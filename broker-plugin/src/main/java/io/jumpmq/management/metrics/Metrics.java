@@ -27,6 +27,7 @@ final class Metrics {
     private final ElasticMetrics elastic;
     private final StuckMetrics stuck;
     private final DelayMetrics delays;
+    private final DeduplicationMetrics deduplication;
     private final StoreMetrics store;
     private final ClusterMetrics cluster;
     private final RouterMetrics routers;
@@ -44,6 +45,7 @@ final class Metrics {
         this.elastic = new ElasticMetrics(node);
         this.stuck = new StuckMetrics(node);
         this.delays = new DelayMetrics(node);
+        this.deduplication = new DeduplicationMetrics(node);
         this.store = new StoreMetrics(node.broker().store());
         this.cluster = new ClusterMetrics(node);
         this.routers = new RouterMetrics(node.broker());
@@ -98,6 +100,7 @@ final class Metrics {
         elastic.addTo(own);
         stuck.addTo(own);
         delays.addTo(own);
+        deduplication.addTo(own);
         node.addOwnTo(own);
         cluster.addTo(own);
         routers.addTo(own);

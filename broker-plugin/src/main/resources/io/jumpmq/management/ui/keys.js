@@ -6,6 +6,7 @@ export const LIMITS = {
     "max-length": ["number", "The maximum number of ready messages."],
     "max-length-bytes": ["number", "The maximum total size of ready messages, in bytes."],
     "delivery-limit": ["number", "Quorum queues only: the maximum number of redeliveries of a message."],
+    "deduplication-window": ["number", "Discards a message whose id was accepted within this many milliseconds."],
     overflow: ["text", "What a full queue does: drop-head, reject-publish or reject-publish-dlx."],
 };
 

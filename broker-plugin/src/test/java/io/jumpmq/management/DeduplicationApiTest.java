@@ -1,0 +1,128 @@
+package io.jumpmq.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.testing.Timeouts;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What clients and operators see of the deduplication window, on a single node with a store. */
+class DeduplicationApiTest {
+    private static final int MEMORY_BYTES = 256 << 10;
+
+    @TempDir
+    Path folder;
+
+    private JumpMq broker;
+    private Connection connection;
+    private Channel channel;
+
+    @BeforeEach
+    void start() throws Exception {
+        broker = JumpMq.builder()
+                .host("127.0.0.1")
+                .port(0)
+                .management(0)
+                .prometheus(0)
+                .messageMemory(MEMORY_BYTES)
+                .dataDirectory(folder)
+                .start();
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        connection = factory.newConnection();
+        channel = connection.createChannel();
+        channel.confirmSelect();
+    }
+
+    @AfterEach
+    void stop() {
+        connection.abort();
+        broker.close();
+    }
+
+    private void publish(String queue, int count) throws Exception {
+        for (int id = 0; id < count; id++) {
+            AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
+                    .messageId("m" + id)
+                    .deliveryMode(2)
+                    .build();
+            channel.basicPublish("", queue, properties, new byte[1]);
+        }
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+    }
+
+    private JsonNode document(String queue) {
+        return Api.of(broker).get("queues/%2f/" + queue).expect(200).json();
+    }
+
+    private double metric(String name, String queue) throws Exception {
+        return Scrape.of(broker.prometheusPort(), "/metrics")
+                .value("jumpmq_deduplication_" + name, Map.of("vhost", "/", "queue", queue));
+    }
+
+    @Test
+    void aPolicyTurnsItOnAndIdsSurviveRestartsAndAPurge() throws Exception {
+        channel.queueDeclare("q", true, false, false, null);
+        Api.of(broker)
+                .put(
+                        "policies/%2f/ids",
+                        "{\"pattern\": \"q\", \"definition\": {\"deduplication-window\": \"3600000\"}}")
+                .expect(201);
+        publish("q", 3);
+        stop();
+        start();
+        assertThat(channel.queuePurge("q").getMessageCount()).isEqualTo(3);
+        stop();
+        start();
+
+        publish("q", 5);
+
+        assertThat(channel.messageCount("q")).isEqualTo(2);
+        assertThat(document("q").path("deduplication")).isEqualTo(Api.json("""
+                {"window": 3600000, "effective_window": 3600000, "ids": 5, "evicted_ids": 0, "duplicates": 3}"""));
+        assertThat(metric("duplicates_total", "q")).isEqualTo(3);
+        assertThat(metric("window_seconds", "q")).isEqualTo(3_600);
+    }
+
+    @Test
+    void queuesShareHalfOfTheMemoryAndNeverBlockPublishers() throws Exception {
+        for (String queue : List.of("first", "second")) {
+            channel.queueDeclare(
+                    queue, false, false, false, Map.of("x-deduplication-window", 3_600_000, "x-max-length", 1));
+        }
+        publish("first", 9_000);
+        assertThat(metric("ids", "first")).isEqualTo(4_096);
+        assertThat(metric("evicted_ids_total", "first")).isEqualTo(9_000 - 4_096);
+        assertThat(metric("window_seconds", "first")).isLessThan(3_600);
+
+        publish("second", 3_000);
+        await().until(() -> metric("ids", "first") < 2_400);
+        assertThat(metric("ids", "second")).isBetween(2_048.0, 2_400.0);
+    }
+
+    @Test
+    void anInvalidWindowIsRefusedAndThePluginsArgumentNamesThisOne() throws Exception {
+        for (Object window : List.of(0, -1, "soon", 1.5, true, Long.MAX_VALUE)) {
+            Map<String, Object> arguments = Map.of("x-deduplication-window", window);
+            assertThatThrownBy(() -> connection.createChannel().queueDeclare("q", true, false, false, arguments))
+                    .cause()
+                    .hasMessageContainingAll("406", "x-deduplication-window", "from 1 to 315360000000");
+        }
+        channel.queueDeclare("q", true, false, false, Map.of("x-message-deduplication", true));
+
+        assertThat(document("q").toString()).contains("set x-deduplication-window");
+    }
+}
