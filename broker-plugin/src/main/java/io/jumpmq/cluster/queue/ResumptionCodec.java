@@ -24,6 +24,7 @@ final class ResumptionCodec {
     private static final int NO_ACK = 1;
 
     private static final int HAS_MEMBER = 2;
+    private static final int ASSIGNMENT_HEADERS = 4;
 
     // The outcomes of a claim, beside those of Resumed.
     private static final int GRANTED = 1;
@@ -83,7 +84,9 @@ final class ResumptionCodec {
     static void write(ByteBuf out, Subscription terms) {
         Wire.writeString(out, terms.tag());
         boolean hasMember = !terms.member().equals(MemberOptions.DEFAULT);
-        out.writeByte((terms.noAck() ? NO_ACK : 0) | (hasMember ? HAS_MEMBER : 0));
+        out.writeByte((terms.noAck() ? NO_ACK : 0)
+                | (hasMember ? HAS_MEMBER : 0)
+                | (terms.member().assignmentHeaders() ? ASSIGNMENT_HEADERS : 0));
         out.writeBoolean(terms.exclusive());
         out.writeInt(terms.prefetch());
         out.writeBoolean(terms.needsCredit());
@@ -104,14 +107,14 @@ final class ResumptionCodec {
                 in.readInt(),
                 in.readBoolean(),
                 in.readInt(),
-                (flags & HAS_MEMBER) == 0 ? MemberOptions.DEFAULT : readMember(in));
+                (flags & HAS_MEMBER) == 0 ? MemberOptions.DEFAULT : readMember(in, flags));
     }
 
-    private static MemberOptions readMember(ByteBuf in) {
+    private static MemberOptions readMember(ByteBuf in, int flags) {
         String id = Wire.readString(in);
         int weight = in.readInt();
         Wire.require(weight >= 1 && weight <= MemberOptions.MAX_WEIGHT, "a member's weight is out of range");
-        return new MemberOptions(id.isEmpty() ? null : id, weight, in.readLong());
+        return new MemberOptions(id.isEmpty() ? null : id, weight, in.readLong(), (flags & ASSIGNMENT_HEADERS) != 0);
     }
 
     /** Says only what was granted: the origin has its own numbers, and both ends count a granted claim as a delivery. */

@@ -33,6 +33,9 @@ final class BucketLog implements MessageLog {
     /** A load ends after so many messages, as if they were large. */
     int maxMessages = Integer.MAX_VALUE;
 
+    /** The actions that wait for a flush; the test runs them. */
+    final ArrayDeque<Runnable> untilSafe = new ArrayDeque<>();
+
     byte[] table;
     int tablesSaved;
     int messagesRead;
@@ -158,6 +161,6 @@ final class BucketLog implements MessageLog {
 
     @Override
     public void whenSafe(Runnable action) {
-        throw new AssertionError("the queue has no replicas");
+        untilSafe.add(action);
     }
 }

@@ -59,6 +59,9 @@ public interface QueueOutput extends ForwardOutput {
         return true;
     }
 
+    /** Asks for a {@link MessageQueue#tick} soon. */
+    default void wake() {}
+
     /** The queue should be deleted. Said once each time it falls out of use; it works on until it is deleted. */
     void unused(UnusedReason reason);
 }

@@ -58,7 +58,6 @@ public final class Deliveries implements Claimable {
     /** Delivers a message that is not in the backlog. */
     public void deliver(QueueConsumer consumer, QueueEntry entry) {
         consumer.delivered++;
-        consumer.windowBytes -= entry.message().footprint();
         if (consumer.needsCredit) {
             consumer.credit--;
         }
@@ -68,6 +67,7 @@ public final class Deliveries implements Claimable {
             counters.delivered++;
         }
         Delivery delivery = handOut(entry, consumer, consumer.noAck());
+        consumer.windowBytes -= delivery.message().footprint();
         consumers.served(consumer);
         consumer.endpoint().deliver(consumer, delivery);
     }
@@ -97,7 +97,7 @@ public final class Deliveries implements Claimable {
         } else {
             attempt = hold(entry, consumer);
         }
-        return entry.delivery(attempt);
+        return feed.labelled(entry.delivery(attempt), consumer);
     }
 
     private void consumed(QueueEntry entry) {
@@ -241,7 +241,7 @@ public final class Deliveries implements Claimable {
     public void annotate(Delivery delivery, MessageHeader header) {
         QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
         if (entry != null) {
-            storage.annotate(entry, header);
+            storage.annotate(entry, feed.unlabelled(header));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.delivery;
 
+import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -55,6 +56,16 @@ public interface Feed {
 
     /** A message is out until it is settled. The consumer is null if it counts against no prefetch limit. */
     default void held(QueueEntry entry, @Nullable QueueConsumer consumer) {}
+
+    /** Adds the headers that a consumer has asked for. The consumer is null for a get. */
+    default Delivery labelled(Delivery delivery, @Nullable QueueConsumer consumer) {
+        return delivery;
+    }
+
+    /** Removes what {@link #labelled} has added. */
+    default MessageHeader unlabelled(MessageHeader header) {
+        return header;
+    }
 
     default void settled(QueueEntry entry) {}
 

@@ -34,7 +34,7 @@ public final class BucketBacklog implements Backlog {
     public BucketBacklog(ElasticSettings settings, QueueStorage storage, QueueOutput output) {
         this.messageKeys = new MessageKeys(settings);
         this.buckets = new Buckets(settings, new ParkedKeys(messageKeys, this::move));
-        this.members = new ElasticMembers(settings, buckets, storage.log(), output);
+        this.members = new ElasticMembers(settings, buckets, storage, output);
         this.review = new ConsumerReview(buckets, members, output::report);
         this.pager = new Pager(0, storage, total);
         this.paging = new BucketPaging(buckets, pager, storage.log().loads());

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.elastic;
 
+import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
@@ -187,6 +188,9 @@ public final class ElasticFeed implements Feed {
     @Override
     public boolean isLoadingFor(QueueConsumer consumer) {
         ElasticMember member = ElasticMember.of(consumer);
+        if (members.awaitsNumbers(consumer)) {
+            return true;
+        }
         return loads.isInFlight()
                 && member != null
                 && member.active == consumer
@@ -245,8 +249,26 @@ public final class ElasticFeed implements Feed {
     public void held(QueueEntry entry, @Nullable QueueConsumer consumer) {
         BucketLine line = buckets.line(entry.bucket());
         ((BucketEntry) entry).deliveredMillis = (int) ready.nowMillis;
-        ((BucketEntry) entry).isWithHolder = line.hold(consumer, entry.position());
+        ((BucketEntry) entry).isWithHolder = hold(line, consumer, entry.position());
         buckets.place(line);
+    }
+
+    /** See {@link BucketLine#hold}. A claim, too, takes the bucket to another consumer. */
+    private boolean hold(BucketLine line, @Nullable QueueConsumer consumer, long position) {
+        if (members.headers != null) {
+            members.headers.wentTo(line.number, consumer);
+        }
+        return line.hold(consumer, position);
+    }
+
+    @Override
+    public Delivery labelled(Delivery delivery, @Nullable QueueConsumer consumer) {
+        return members.headers == null ? delivery : members.headers.addTo(delivery, consumer);
+    }
+
+    @Override
+    public MessageHeader unlabelled(MessageHeader header) {
+        return members.headers == null ? header : AssignmentHeaders.removeFrom(header);
     }
 
     @Override
@@ -265,7 +287,7 @@ public final class ElasticFeed implements Feed {
             return Resumed.GONE;
         }
         BucketLine line = buckets.line(claim.bucket());
-        holds.put(--lastHoldAttempt, new Hold(line, claim.position(), line.hold(consumer, claim.position())));
+        holds.put(--lastHoldAttempt, new Hold(line, claim.position(), hold(line, consumer, claim.position())));
         buckets.place(line);
         return lastHoldAttempt;
     }

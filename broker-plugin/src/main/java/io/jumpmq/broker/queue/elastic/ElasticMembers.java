@@ -1,10 +1,10 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.consumer.RoundRobin;
 import io.jumpmq.broker.queue.delivery.Dispatcher;
-import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
@@ -29,6 +29,11 @@ public final class ElasticMembers implements Dispatcher {
     private static final int FADE_DELIVERIES = 1_024;
 
     final Roster roster;
+
+    /** Null until a consumer asks for them. */
+    @Nullable AssignmentHeaders headers;
+
+    private final AssignmentNumbers numbers;
     private final Buckets buckets;
     private final Map<String, ElasticMember> byId = new HashMap<>();
 
@@ -48,15 +53,22 @@ public final class ElasticMembers implements Dispatcher {
     private int deliveriesSinceFade;
     private long bucketsMoved;
 
-    ElasticMembers(ElasticSettings settings, Buckets buckets, MessageLog log, QueueOutput output) {
-        this.roster = new Roster(settings, log::saveTable, output::report);
+    ElasticMembers(ElasticSettings settings, Buckets buckets, QueueStorage storage, QueueOutput output) {
+        this.roster = new Roster(settings, storage.log()::saveTable, output::report);
         this.buckets = buckets;
+        this.numbers = new AssignmentNumbers(storage, () -> {
+            working.forEach(member -> resume(member.active));
+            output.wake();
+        });
     }
 
     @Override
     public void add(QueueConsumer consumer) {
         exclusive = consumer.exclusive() ? consumer : null;
         ElasticMember member = member(idOf(consumer.options()));
+        if (headers == null && consumer.options().assignmentHeaders()) {
+            headers = new AssignmentHeaders(buckets.size(), numbers);
+        }
         consumer.member = member;
         member.consumers.add(consumer);
         member.consumers.sort(BY_PRIORITY);
@@ -78,6 +90,9 @@ public final class ElasticMembers implements Dispatcher {
     @Override
     public void remove(List<QueueConsumer> leaving) {
         exclusive = leaving.contains(exclusive) ? null : exclusive;
+        if (headers != null) {
+            headers.forget(leaving);
+        }
         for (QueueConsumer consumer : leaving) {
             ElasticMember member = Objects.requireNonNull(ElasticMember.of(consumer));
             member.consumers.remove(consumer);
@@ -101,6 +116,9 @@ public final class ElasticMembers implements Dispatcher {
 
     /** Applies the changes of membership that are due. */
     void review(long nowMillis) {
+        if (headers != null) {
+            numbers.reserve(nowMillis);
+        }
         if (roster.nextDeadline() > nowMillis) {
             return;
         }
@@ -146,14 +164,23 @@ public final class ElasticMembers implements Dispatcher {
     /** The consumer that is next for the lines of a member or of the pool; null if none has capacity. */
     @Nullable QueueConsumer withCapacity(ElasticMember owner) {
         if (owner != buckets.pool) {
-            return owner.active != null && owner.active.hasRoom() ? owner.active : null;
+            return owner.active != null && hasCapacity(owner.active) ? owner.active : null;
         }
         QueueConsumer consumer = turns.first();
-        while (consumer != null && !consumer.hasRoom()) {
+        while (consumer != null && !hasCapacity(consumer)) {
             turns.leave(consumer);
             consumer = turns.first();
         }
         return consumer;
+    }
+
+    private boolean hasCapacity(QueueConsumer consumer) {
+        return consumer.hasRoom() && !awaitsNumbers(consumer);
+    }
+
+    /** Whether the consumer gets nothing until more assignment numbers are safe. */
+    boolean awaitsNumbers(QueueConsumer consumer) {
+        return consumer.options().assignmentHeaders() && !numbers.hasNext();
     }
 
     @Override

@@ -33,13 +33,12 @@ public record Delivery(Message message, long position, int attempt, int acquired
     public Delivery keptFor(QueuePort queue) {
         return queue.isHere()
                 ? this
-                : new Delivery(
-                        new Message(message.exchange(), message.routingKey(), message.header(), new byte[0]),
-                        position,
-                        attempt,
-                        acquiredCount,
-                        deliveryCount,
-                        bucket);
+                : with(new Message(message.exchange(), message.routingKey(), message.header(), new byte[0]));
+    }
+
+    /** The same attempt, with another form of its message. */
+    public Delivery with(Message form) {
+        return new Delivery(form, position, attempt, acquiredCount, deliveryCount, bucket);
     }
 
     /** Whether it was delivered before and came back. */

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
  * @param id its {@code x-member-id}; null if it is anonymous
  * @param weight its {@code x-weight}
  * @param token identifies an anonymous member to each leader of the queue; 0: the leader chooses one
+ * @param assignmentHeaders its {@code x-assignment-headers}
  */
-public record MemberOptions(@Nullable String id, int weight, long token) {
+public record MemberOptions(@Nullable String id, int weight, long token, boolean assignmentHeaders) {
     public static final MemberOptions DEFAULT = new MemberOptions(null, 1, 0);
 
     public static final int MAX_WEIGHT = Ring.MAX_WEIGHT;
@@ -19,7 +20,12 @@ public record MemberOptions(@Nullable String id, int weight, long token) {
     /** The ids of anonymous members start with this, so an {@code x-member-id} must not. */
     public static final String ANONYMOUS_PREFIX = "amq.";
 
+    /** Without assignment headers. */
+    public MemberOptions(@Nullable String id, int weight, long token) {
+        this(id, weight, token, false);
+    }
+
     public MemberOptions withToken(long newToken) {
-        return new MemberOptions(id, weight, newToken);
+        return new MemberOptions(id, weight, newToken, assignmentHeaders);
     }
 }

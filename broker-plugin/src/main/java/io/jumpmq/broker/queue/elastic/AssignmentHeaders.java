@@ -1,0 +1,62 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Adds {@code x-bucket} and {@code x-assignment} to the deliveries of consumers that ask for them. */
+final class AssignmentHeaders {
+    private static final String BUCKET = "x-bucket";
+    private static final String ASSIGNMENT = "x-assignment";
+
+    private final AssignmentNumbers numbers;
+
+    /** By bucket, the consumer that its number belongs to; null if the next delivery needs a new number. */
+    private final @Nullable QueueConsumer[] receivers;
+
+    private final long[] current;
+
+    AssignmentHeaders(int buckets, AssignmentNumbers numbers) {
+        this.numbers = numbers;
+        this.receivers = new QueueConsumer[buckets];
+        this.current = new long[buckets];
+    }
+
+    /** A message of the bucket is with this consumer, or was fetched (null). */
+    void wentTo(int bucket, @Nullable QueueConsumer consumer) {
+        if (receivers[bucket] != consumer) {
+            receivers[bucket] = null;
+        }
+    }
+
+    /** The delivery as its consumer gets it. The queue's own message stays as it is. */
+    Delivery addTo(Delivery delivery, @Nullable QueueConsumer consumer) {
+        int bucket = delivery.bucket();
+        wentTo(bucket, consumer);
+        if (consumer == null || !consumer.options().assignmentHeaders()) {
+            return delivery;
+        } else if (receivers[bucket] == null) {
+            receivers[bucket] = consumer;
+            current[bucket] = numbers.next();
+        }
+        Message message = delivery.message();
+        MessageHeader header = message.header().with(BUCKET, bucket).with(ASSIGNMENT, current[bucket]);
+        return delivery.with(new Message(message.exchange(), message.routingKey(), header, message.body()));
+    }
+
+    static MessageHeader removeFrom(MessageHeader header) {
+        return header.without(BUCKET).without(ASSIGNMENT);
+    }
+
+    /** Drops the references to consumers, which would keep their connections in memory. */
+    void forget(List<QueueConsumer> leaving) {
+        for (int bucket = 0; bucket < receivers.length; bucket++) {
+            if (receivers[bucket] != null && leaving.contains(receivers[bucket])) {
+                receivers[bucket] = null;
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package io.jumpmq.broker.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.ring.hash.ElasticHash;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** {@code x-assignment} in the queue's core. The clock stands still, so only the log keeps the numbers rising. */
+class AssignmentHeadersTest {
+    private final BucketLog log = new BucketLog();
+    private QueueUnderTest test = start();
+
+    private QueueUnderTest start() {
+        ElasticSettings settings = new ElasticSettings(16, null, null, 1, 0, 0, Map.of(), Balance.FREE);
+        return new QueueUnderTest(Rules.plain().durable().elastic(settings), log);
+    }
+
+    private QueueConsumer join(boolean wantsHeaders) {
+        MemberOptions options = new MemberOptions(null, 1, 0, wantsHeaders);
+        QueueConsumer consumer =
+                new QueueConsumer(test.channel, new Subscription("c", false, false, 0, false, 0, options));
+        test.queue.add(consumer, test.now);
+        return consumer;
+    }
+
+    private void flush() {
+        log.untilSafe.remove().run();
+        test.pass(0);
+    }
+
+    private Delivery receive() {
+        test.publish(Letter.of("").key("k"));
+        return test.channel.taken().get(0);
+    }
+
+    /** The number with which the next message arrives; 0 if it has none. */
+    private long next() {
+        Delivery delivery = receive();
+        test.acknowledge(delivery);
+        return delivery.message().header("x-assignment") instanceof Number number ? number.longValue() : 0;
+    }
+
+    @Test
+    void theNumberRisesOnlyWhenTheBucketWasWithAnotherConsumer() {
+        join(true);
+        flush();
+        long first = next();
+        assertThat(next()).isPositive().isEqualTo(first);
+
+        QueueConsumer plain = join(false);
+        assertThat(List.of(next(), next(), next())).containsExactly(first, 0L, first + 1);
+        test.queue.remove(plain, test.now);
+        join(true);
+        assertThat(List.of(next(), next(), next())).containsExactly(first + 1, first + 2, first + 3);
+    }
+
+    @Test
+    void noNumberIsUsedBeforeItIsSafeAndTheNextLeaderStartsAboveIt() {
+        join(true);
+        test.publish(Letter.of("").key("k"));
+        assertThat(test.channel.taken()).isEmpty();
+        flush();
+        test.acknowledge(test.channel.taken().get(0));
+        long before = next();
+
+        test = start();
+        test.queue.recover(log.recovered(-1));
+        join(true);
+        flush();
+        assertThat(next()).isGreaterThan(before);
+    }
+
+    @Test
+    void theHeadersCountAgainstTheWindowAndDoNotStayWithAnAnnotatedMessage() {
+        QueueConsumer consumer = join(true);
+        flush();
+        int window = consumer.windowBytes;
+        Delivery delivery = receive();
+        assertThat(window - consumer.windowBytes).isEqualTo(delivery.message().footprint());
+        assertThat(delivery.message().header("x-bucket")).isEqualTo(ElasticHash.bucket("k".getBytes(UTF_8), 16));
+
+        test.queue.annotate(delivery, delivery.message().header().with("x-note", 1));
+        test.queue.remove(List.of(consumer), List.of(delivery), test.now);
+        assertThat(test.queue.get(true, test.now).message().headers()).containsOnlyKeys("x-note");
+    }
+}
