@@ -71,6 +71,13 @@ groups:
         annotations:
           summary: "Exchange {{ $labels.exchange }} in {{ $labels.vhost }} gets messages and nothing is bound to it"
           description: "They are dropped, or returned where they are mandatory. Bind a queue, or give it an alternate exchange."
+      - alert: JumpMqOrderedRingTimedOut
+        expr: sum by (job, vhost, exchange) (increase(jumpmq_ring_wait_timeouts_total[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Keys of exchange {{ $labels.exchange }} in {{ $labels.vhost }} may have been processed out of order"
+          description: "After a ring change, a queue settled nothing for x-ordered-timeout. The log names it: check its consumers."
       - alert: JumpMqKeysSpreadUnevenly
         expr: min by (job, vhost, exchange) (jumpmq_ring_chi_squared_p_value) < 0.000001
         for: 10m

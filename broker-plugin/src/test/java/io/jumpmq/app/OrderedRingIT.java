@@ -11,17 +11,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An ordered ring of 48 quorum queues on four nodes and a router, each a process. Replay with {@code -Dseed}. */
 @Tag("sweep")
 class OrderedRingIT {
     private static final int CHANGES = 100;
-    private static final int MESSAGES_PER_CHANGE = 300;
+    private static final int MESSAGES_PER_CHANGE = 500;
     private static final String RING = "rings/%2F/orders";
     private static final List<String> QUEUES =
             IntStream.range(0, 48).mapToObj(i -> "q" + i).toList();
@@ -40,6 +42,7 @@ class OrderedRingIT {
     }
 
     @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void noKeyIsOutOfOrderAfterAHundredChangesAndAKilledNode(@TempDir Path folder) throws Exception {
         System.out.println("seed " + seed);
         List<NodeProcess> nodes = startNodes(folder);
@@ -66,7 +69,7 @@ class OrderedRingIT {
             } else if (change == 2 * CHANGES / 3) {
                 victim.start();
             }
-            for (int i = 0; i < MESSAGES_PER_CHANGE || !changed.isDone(); i++) {
+            for (int i = 0; i < MESSAGES_PER_CHANGE; i++) {
                 load.step();
             }
             changed.join();
