@@ -80,7 +80,7 @@ public final class Broker {
         this.queues =
                 new QueueRegistry(incarnation, this.loops, commands, store, memory, backpressure, counters, placement);
         this.clusterLoad = new ClusterLoad(commands.catalog(), backpressure);
-        this.replies = new ReplyAddresses(incarnation.node(), new OtherNodes(), counters.drops());
+        this.replies = new ReplyAddresses(incarnation.node(), this.loops, new OtherNodes(), counters.drops());
     }
 
     /** An idle broker that knows the users of this one, so that they can log in while this one is stopped. Any thread. */

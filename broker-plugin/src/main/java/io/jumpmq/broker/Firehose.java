@@ -9,6 +9,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.value.FieldTable;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * @param connection the name of the connection that publishes, or is delivered to
  */
 public record Firehose(Broker broker, Loop from, VirtualHost vhost, String connection, int channel, String user) {
+    /** Traces are dropped while a loop has sent this much to their queue without a credit grant. */
+    private static final long MAX_OUTSTANDING_BYTES = 8 << 20;
+
     private static final String EXCHANGE = "amq.rabbitmq.trace";
 
     /** A message was published, and goes to these queues. */
@@ -99,8 +103,10 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
                         MessageProperties.ofHeaders(FieldTable.of(headers)),
                         about.payload());
         Publisher publisher = broker.routers().publisher(broker, vhost, from, () -> null);
+        Backpressure backpressure = broker.backpressure();
         for (QueuePort queue : publisher.routeOrDrop(exchange, copy)) {
-            if (broker.backpressure().congestionAt(queue) == null) {
+            if (backpressure.alarmFor(queue).isEmpty()
+                    && backpressure.credits(from).trySpend(queue, copy.footprint(), MAX_OUTSTANDING_BYTES)) {
                 queue.publish(from, copy);
             } else {
                 broker.counters().drops().count(DropReason.TRACE_OVERLOAD, queue, 1);

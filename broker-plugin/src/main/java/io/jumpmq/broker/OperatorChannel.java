@@ -10,7 +10,6 @@ import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Fetched;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -67,11 +66,7 @@ public final class OperatorChannel {
     public CompletableFuture<Boolean> publish(
             VirtualHost vhost, ExchangeRecord exchange, Message message, String user) {
         return publish(
-                vhost,
-                exchange,
-                message,
-                user,
-                queues -> HomeCongestion.alarmFor(queues, broker.backpressure().congestion()));
+                vhost, exchange, message, user, queues -> broker.backpressure().alarmFor(queues));
     }
 
     /** As {@link #publish}, for a health check that fetches its message again at once: an alarm does not stop it. */

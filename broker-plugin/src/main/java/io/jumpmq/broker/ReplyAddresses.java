@@ -2,6 +2,7 @@ package io.jumpmq.broker;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.flow.CreditSource;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -9,6 +10,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @see <a href="https://www.rabbitmq.com/docs/direct-reply-to">RabbitMQ's direct reply-to</a>
  */
-public final class ReplyAddresses {
+public final class ReplyAddresses implements CreditSource {
     /** What a client consumes from, and gives as reply-to; it is replaced by an address of its own. */
     public static final String PSEUDO_QUEUE = "amq.rabbitmq.reply-to";
 
@@ -41,12 +43,14 @@ public final class ReplyAddresses {
 
     private final Map<String, Requester> requesters = new ConcurrentHashMap<>();
     private final NodeId self;
+    private final List<Loop> loops;
     private final Elsewhere elsewhere;
     private final DropCounters drops;
 
-    ReplyAddresses(NodeId self, Elsewhere elsewhere, DropCounters drops) {
+    ReplyAddresses(NodeId self, List<Loop> loops, Elsewhere elsewhere, DropCounters drops) {
         this.drops = drops;
         this.self = self;
+        this.loops = loops;
         this.elsewhere = elsewhere;
     }
 
@@ -123,6 +127,18 @@ public final class ReplyAddresses {
             elsewhere.ask(from, node, message.routingKeyText(), reached);
             elsewhere.deliver(from, node, message);
         }
+    }
+
+    /** Grants credit once every loop has processed the replies that were sent to it. */
+    @Override
+    public void requestCredit(Loop from, Runnable grant) {
+        int[] left = {loops.size()};
+        Runnable all = () -> {
+            if (--left[0] == 0) {
+                grant.run();
+            }
+        };
+        loops.forEach(loop -> from.send(loop, done -> loop.send(from, Runnable::run, done), all));
     }
 
     /** Whether a message that is routed to no queue is a direct reply. */

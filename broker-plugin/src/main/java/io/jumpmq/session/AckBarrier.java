@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * instead, the message is requeued. Only a publish that is made while the connection holds a delivery from a durable queue can be
  * such a copy; other publishes pay nothing.
  *
+ * <p>A message that the {@link PublishGate} has parked defers only the deliveries before it. Later ones are acknowledged
+ * freely, which can end the alarm.
+ *
  * <p>Belongs to the connection's loop, and finishes its work after the connection has closed.
  */
 public final class AckBarrier implements Publisher.Watcher {
@@ -42,6 +45,12 @@ public final class AckBarrier implements Publisher.Watcher {
     private int held;
 
     private int deferred;
+
+    /** Settlements that join a batch once the parked messages are published. */
+    private final List<Waiting> behindParked = new ArrayList<>(0);
+
+    private boolean hasParked;
+    private long parkedSoFar;
 
     /** Consecutive publishes, and the settlements that came after them and before the next publish. */
     private final class Batch implements Publication.Settlement {
@@ -77,26 +86,63 @@ public final class AckBarrier implements Publisher.Watcher {
 
     @Override
     public Publication.@Nullable Settlement watch() {
-        if (held == 0) {
+        if (held == 0 && behindParked.isEmpty()) {
             return null;
         }
-        if (batches.isEmpty() || !batches.getLast().waiting.isEmpty()) {
-            batches.add(new Batch());
-        }
-        Batch batch = batches.getLast();
+        Batch batch = batches.isEmpty() || !batches.getLast().waiting.isEmpty() ? newBatch() : batches.getLast();
         batch.inFlight++;
         return batch;
     }
 
+    /** A message has been parked for an alarm. */
+    void parked() {
+        hasParked = true;
+        parkedSoFar++;
+    }
+
+    /** How many messages have ever been parked. A protocol that reads on behind them notes this with each delivery. */
+    public long parkedSoFar() {
+        return parkedSoFar;
+    }
+
+    /** All parked messages have been published, or else discarded. */
+    void unparked(boolean arePublished) {
+        hasParked = false;
+        if (!behindParked.isEmpty()) {
+            Batch batch = arePublished && !batches.isEmpty() ? batches.getLast() : newBatch();
+            batch.isLost |= !arePublished;
+            batch.waiting.addAll(behindParked);
+            waitingOnNode.add(behindParked.size());
+            behindParked.clear();
+            release();
+        }
+    }
+
+    private Batch newBatch() {
+        batches.add(new Batch());
+        return batches.getLast();
+    }
+
     /** Takes over a settlement that has to wait. Returns false if the caller is to send it to the queue now. */
     public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery) {
+        return defers(record, queue, how, delivery, parkedSoFar);
+    }
+
+    /** The same, given the value of {@link #parkedSoFar} at the time of the delivery. */
+    public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery, long parkedBefore) {
         forget(record);
-        if (batches.isEmpty() || !record.durable() || !how.isFinal()) {
+        boolean mayHaveParkedCopy = hasParked && parkedSoFar > parkedBefore;
+        if ((batches.isEmpty() && !mayHaveParkedCopy) || !record.durable() || !how.isFinal()) {
             return false;
         }
-        batches.getLast().waiting.add(new Waiting(queue, how, delivery));
-        waitingOnNode.increment();
-        if (++deferred <= MAX_DEFERRED) {
+        Waiting settlement = new Waiting(queue, how, delivery);
+        if (mayHaveParkedCopy) {
+            behindParked.add(settlement);
+        } else {
+            batches.getLast().waiting.add(settlement);
+            waitingOnNode.increment();
+        }
+        if (++deferred <= MAX_DEFERRED || mayHaveParkedCopy) {
             queue.settle(loop, Settlement.DEFER, delivery);
         }
         return true;

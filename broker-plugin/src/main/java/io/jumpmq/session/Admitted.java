@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class Admitted implements Stage {
     private final PacedConnection<?> connection;
     private final Catalog catalog;
-    private final PublisherFlow flow;
+    private final PublishGate gate;
     private final AckBarrier ackBarrier;
     private Admission admission;
     private long tokenRefreshes;
@@ -30,29 +30,14 @@ public abstract class Admitted implements Stage {
         this.connection = connection;
         this.catalog = connection.context().broker().catalog();
         this.admission = admission;
-        this.flow = new PublisherFlow(connection.context(), connection.memory(), this::onAlarm);
         this.ackBarrier = new AckBarrier(
                 connection.context().loop(),
                 connection.context().broker().counters().deferredSettlements());
+        this.gate = new PublishGate(connection, ackBarrier, this::onAlarm);
     }
 
-    /** Told why when an alarm begins that has it wait, and nothing when that ends. Not all protocols have a word for it. */
+    /** Receives the reason when an alarm blocks the connection, and an empty text when that ends. */
     protected void onAlarm(String reason) {}
-
-    @Override
-    public final void look() {
-        flow.look();
-    }
-
-    @Override
-    public final boolean isWaiting() {
-        return flow.isWaiting();
-    }
-
-    @Override
-    public final long pauseMillis() {
-        return flow.pauseMillis();
-    }
 
     public final boolean isOpen() {
         return connection.isIn(this);
@@ -81,8 +66,8 @@ public abstract class Admitted implements Stage {
         return connection.context();
     }
 
-    public final PublisherFlow flow() {
-        return flow;
+    public final PublishGate gate() {
+        return gate;
     }
 
     public final AckBarrier ackBarrier() {
@@ -92,7 +77,17 @@ public abstract class Admitted implements Stage {
     /** A publisher for one of its channels or links. */
     public final Publisher newPublisher() {
         Broker broker = context().broker();
-        return broker.routers().publisher(broker, vhost(), context().loop(), this::watchPublish);
+        return broker.routers().publisher(broker, vhost(), context().loop(), new Publisher.Watcher() {
+            @Override
+            public Publication.@Nullable Settlement watch() {
+                return watchPublish();
+            }
+
+            @Override
+            public void held(long bytes) {
+                gate.hold(bytes);
+            }
+        });
     }
 
     /** While a link is cut, a publish without a confirm is followed too, so that its failure closes the connection. */

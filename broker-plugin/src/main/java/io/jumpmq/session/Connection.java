@@ -18,10 +18,10 @@ public interface Connection {
     boolean isSuspended();
 
     /**
-     * How long the socket must not be read now, in milliseconds, because of what the broker or this connection can take. To be
-     * asked after each read, and again after the pause; 0: there is none.
+     * Whether the socket must not be read, for lack of credit or memory or during an alarm. The transport asks after
+     * each read, and again after {@link ConnectionOutput#resume}.
      */
-    long pauseMillis();
+    boolean isPaused();
 
     /** The socket takes more again. */
     void onWritable();

@@ -13,7 +13,7 @@ public interface ConnectionOutput {
     /** How much was written that the socket has not taken yet; about, and 0 when that is little. */
     long unwrittenBytes();
 
-    /** Decoding may go on, after {@link Connection#isSuspended} was true. */
+    /** Continues in a later call, after {@link Connection#isSuspended} or {@link Connection#isPaused} was true. */
     void resume();
 
     /** Stops or starts reading from the socket, so that back-pressure reaches the client. */

@@ -94,13 +94,9 @@ public final class HeldMemory {
         return share.stalls();
     }
 
-    /** How long its socket must not be read, in milliseconds, when what it publishes has to wait for so long. */
-    public long pauseMillis(long ofPublishing) {
-        if (ofPublishing >= PublisherFlow.CONGESTED_MILLIS) {
-            share.excuse(); // It waits for something else than memory.
-            return ofPublishing;
-        }
-        return mayTake(0) ? ofPublishing : PublisherFlow.CONGESTED_MILLIS;
+    /** {@link ConnectionMemory.Share#excuse}. */
+    void excuse() {
+        share.excuse();
     }
 
     /** Why it ends its connection. */

@@ -1,6 +1,7 @@
 package io.jumpmq.session;
 
 import io.jumpmq.broker.flow.ConnectionMemory;
+import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -24,6 +25,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     private final ConnectionContext context;
     private final HeldMemory memory;
+    private final Signal.Watch memoryWatch;
     private final Heartbeat heartbeat;
     private final long connectedAtMillis;
     private S state;
@@ -31,7 +33,11 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     /** How many answers are awaited before more is decoded. */
     private int awaited;
 
-    private boolean writesLater;
+    private boolean isPaused;
+
+    /** The smallest amount that memory was refused for; {@link Integer#MAX_VALUE} if none. */
+    private int refusedBytes = Integer.MAX_VALUE;
+
     private boolean isSentAway;
 
     /** A connection whose client has said which protocol it speaks, and nothing else yet. */
@@ -39,6 +45,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         this.context = context;
         this.state = state;
         this.memory = new HeldMemory(context.broker().memory().connections());
+        this.memoryWatch = context.broker().memory().connections().releases().watch(context.loop(), this::retryMemory);
         this.heartbeat = new Heartbeat(context.loop().nowMillis());
         this.connectedAtMillis = context.loop().wallMillis();
     }
@@ -68,6 +75,9 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     public final void become(S next) {
         state = next;
+        if (isPaused) {
+            context.output().resume(); // A closing connection reads the answer of its client.
+        }
     }
 
     public final boolean isIn(Stage which) {
@@ -93,16 +103,22 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     @Override
     public final void onBytes(ByteBuf in) {
         heartbeat.read(context.loop().nowMillis());
-        state.look();
+        if (state instanceof Admitted open) {
+            open.gate().readAlarms();
+        }
         decode(in);
-        memory.unread(state.isWaiting() ? 0 : in.readableBytes()); // A read or two, which must not prolong the alarm.
+        memory.unread(awaitsAlarm() ? 0 : in.readableBytes()); // A read or two, which must not prolong the alarm.
         tellMemory();
     }
 
     /** Whether decoding waits: for an answer, for the client to read those that there are, or for the end of an alarm. */
     @Override
     public final boolean isSuspended() {
-        return awaited > 0 || isFull() || state.isWaiting();
+        return awaited > 0 || isFull() || awaitsAlarm();
+    }
+
+    private boolean awaitsAlarm() {
+        return state instanceof Admitted open && open.gate().isWaiting();
     }
 
     private boolean isFull() {
@@ -150,12 +166,14 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     }
 
     @Override
-    public final long pauseMillis() {
-        long millis = memory.pauseMillis(state.pauseMillis());
-        if (millis >= PublisherFlow.CONGESTED_MILLIS) {
-            heartbeat.read(context.loop().nowMillis());
+    public final boolean isPaused() {
+        if (state instanceof Admitted open && open.gate().isPaused()) {
+            memory.excuse();
+            isPaused = true;
+        } else {
+            isPaused = !mayBuffer(0);
         }
-        return millis;
+        return isPaused;
     }
 
     // Bytes out.
@@ -177,22 +195,19 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         if (isFull()) {
             return false; // It will be writable.
         }
-        boolean may = memory.mayTake(bytes);
-        if (!may && !writesLater) {
-            writesLater = true;
-            context.loop().schedule(this::writeLater, PublisherFlow.CONGESTED_MILLIS);
-        }
-        return may;
-    }
-
-    private void writeLater() {
-        writesLater = false;
-        writeWaiting();
+        return mayBuffer(bytes);
     }
 
     private void writeWaiting() {
+        isolate(state::writeWaiting);
+    }
+
+    /** Runs an action whose failure ends only this connection. */
+    final void isolate(Runnable action) {
         try {
-            state.writeWaiting();
+            action.run();
+        } catch (AmqpException e) {
+            fail(e);
         } catch (RuntimeException | Error e) {
             defect(e);
         }
@@ -200,6 +215,26 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     }
 
     // Memory.
+
+    private boolean mayBuffer(int bytes) {
+        if (memory.mayTake(bytes)) {
+            return true;
+        }
+        refusedBytes = Math.min(refusedBytes, bytes);
+        memoryWatch.start();
+        return false;
+    }
+
+    private void retryMemory() {
+        if (state.isOver()) {
+            memoryWatch.stop();
+        } else if (memory.mayTake(refusedBytes)) {
+            refusedBytes = Integer.MAX_VALUE;
+            memoryWatch.stop();
+            writeWaiting();
+            context.output().resume();
+        }
+    }
 
     public final HeldMemory memory() {
         return memory;
@@ -248,6 +283,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
             return;
         }
         tellMemory();
+        renewWaits(nowMillis);
         if (memory.stalls()) {
             endForMemory("and has made no progress for " + ConnectionMemory.PATIENCE_SECONDS
                     + " s while other connections wait for memory");
@@ -255,6 +291,22 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         state.onTick(nowMillis);
         if (!state.isOver() && !state.isHandshake()) {
             beat(nowMillis);
+        }
+    }
+
+    /** Time in which the broker makes a client wait counts neither as a stall nor against its heartbeat. */
+    private void renewWaits(long nowMillis) {
+        if (state instanceof Admitted open) {
+            open.gate().onTick();
+        }
+        if (refusedBytes != Integer.MAX_VALUE) {
+            retryMemory();
+        }
+        if (isPaused) {
+            heartbeat.read(nowMillis);
+            if (!isPaused()) {
+                context.output().resume();
+            }
         }
     }
 

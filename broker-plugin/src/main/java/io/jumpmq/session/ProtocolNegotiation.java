@@ -62,8 +62,8 @@ public final class ProtocolNegotiation implements Connection {
     }
 
     @Override
-    public long pauseMillis() {
-        return 0;
+    public boolean isPaused() {
+        return false;
     }
 
     @Override

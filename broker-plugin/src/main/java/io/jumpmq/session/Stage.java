@@ -19,19 +19,6 @@ public interface Stage {
         return false;
     }
 
-    /** Finds out whether the broker can take more, before anything is decoded. */
-    default void look() {}
-
-    /** Whether nothing more is decoded until the broker can take more: it has published during an alarm. */
-    default boolean isWaiting() {
-        return false;
-    }
-
-    /** How long the socket must not be read for what the broker can take of it, in milliseconds. */
-    default long pauseMillis() {
-        return 0;
-    }
-
     /** The client may have read something: what waits for that goes on. */
     default void writeWaiting() {}
 

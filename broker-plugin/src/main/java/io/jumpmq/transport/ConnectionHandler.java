@@ -85,7 +85,6 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     /** What a turn will write: as much as the last one, or half of what was expected of that. */
     private long expectedBytes;
 
-    private boolean retryDue;
     private boolean flushDue;
     private boolean closing;
     private boolean busy;
@@ -219,25 +218,14 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private void readOn(@Nullable Connection reader) {
         if (reader != null) {
             boolean tooMuch = reader.isSuspended() && unread.size() >= MAX_UNREAD_BYTES;
-            read(!tooMuch && !waits(reader));
+            read(!tooMuch && !isPaused(reader));
         }
     }
 
-    /** Whether the broker wants no more of this client for now; then it is asked again soon. */
-    private boolean waits(Connection reader) {
-        long[] millis = new long[1];
-        run(() -> millis[0] = reader.pauseMillis());
-        boolean waits = millis[0] > 0;
-        if (waits && !retryDue) {
-            retryDue = true;
-            loop.schedule(this::retry, millis[0]);
-        }
-        return waits;
-    }
-
-    private void retry() {
-        retryDue = false;
-        decode();
+    private boolean isPaused(Connection reader) {
+        boolean[] isPaused = new boolean[1];
+        run(() -> isPaused[0] = reader.isPaused());
+        return isPaused[0];
     }
 
     @Override

@@ -179,9 +179,7 @@ final class QueueClient implements SimulatedClient.Listener {
 
     /** Reads what the broker has sent. */
     void listen() {
-        if (!node.isPaused()) {
-            peer.retryIfBlocked();
-        }
+
         peer.listen();
     }
 

@@ -93,7 +93,6 @@ final class RingClient implements SimulatedClient.Listener {
     }
 
     void listen() {
-        peer.retryIfBlocked();
         peer.listen();
     }
 

@@ -105,8 +105,8 @@ public final class PingProtocol implements Protocol {
         }
 
         @Override
-        public long pauseMillis() {
-            return 0;
+        public boolean isPaused() {
+            return false;
         }
 
         @Override

@@ -86,7 +86,6 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
                 this,
                 this);
         this.machine = new ProtocolNegotiation(List.of(new Amqp091()), context, chosen -> machine = chosen);
-        node.add(this);
         FrameWriter.protocolHeader(unread);
         send(0, new Method.ConnectionStartOk(clientProperties, "PLAIN", "\0guest\0guest".getBytes(UTF_8), "en_US"));
         send(0, new Method.ConnectionTuneOk(2047, FRAME_MAX, 0));
@@ -121,25 +120,12 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
 
     /** Whether it would wait if it published now. */
     public boolean mustWait() {
-        return machine.pauseMillis() > 0
-                || !node.broker().backpressure().alarms().isEmpty();
+        return machine.isPaused() || !node.broker().backpressure().alarms().isEmpty();
     }
 
     /** Whether the broker looks at nothing more of what it has sent, because it has published during an alarm. */
     public boolean isHeldByAlarm() {
         return isWaiting() && !node.broker().backpressure().alarms().isEmpty();
-    }
-
-    /** Whether it was held by an alarm that is over: who reads a socket asks again and again. */
-    boolean goesOn() {
-        return isWaiting() && machine.isSuspended() && machine.pauseMillis() == 0 && !machine.isSuspended();
-    }
-
-    /** Asks a connection that is blocked whether it may go on, as its transport does regularly. */
-    public void retryIfBlocked() {
-        if (isBlocked()) {
-            node.execute(loop, () -> loop.run(machine::pauseMillis));
-        }
     }
 
     public boolean isBlocked() {
@@ -192,7 +178,6 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
     public void hangUp() {
         if (!closed) {
             closed = true;
-            node.remove(this);
             node.execute(loop, () -> loop.run(machine::onClosed));
         }
     }

@@ -55,7 +55,6 @@ public final class SimulatedNode {
     private final NodeStorage storage;
     private final List<Throwable> failures = new ArrayList<>();
     private final List<Simulation.Actor> loopActors = new ArrayList<>();
-    private final List<SimulatedClient> clients = new ArrayList<>();
     private final List<Simulation.Actor> workers = new ArrayList<>();
     private final List<Loop> loops = new ArrayList<>();
     private final Broker broker;
@@ -214,17 +213,7 @@ public final class SimulatedNode {
 
     /** Lets everything happen that can happen now. */
     public void settle() {
-        do {
-            expectRest(simulation.settle());
-        } while (clients.stream().anyMatch(SimulatedClient::goesOn));
-    }
-
-    void add(SimulatedClient client) {
-        clients.add(client);
-    }
-
-    void remove(SimulatedClient client) {
-        clients.remove(client);
+        expectRest(simulation.settle());
     }
 
     /** Lets time pass. */

@@ -24,7 +24,7 @@ import java.util.Set;
 
 /** Runs one queue of a single node under one leader after another, all on the same log. It stands in for replication. */
 public class SuccessiveLeaders implements QueuePlacement, LogListener {
-    private static final Set<String> READING = Set.of("load", "loads", "whenSafe", "isThrottled", "congestion");
+    private static final Set<String> READING = Set.of("load", "loads", "whenSafe", "hasLaggingFollower", "alarm");
 
     /** The other nodes that a new leader waits for. */
     public final Set<NodeId> connected = new HashSet<>();

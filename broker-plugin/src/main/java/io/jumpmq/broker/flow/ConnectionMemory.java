@@ -38,6 +38,7 @@ public final class ConnectionMemory {
     private final long littleBytes;
     private final MemoryBudget all;
     private final AtomicLong heldBytes = new AtomicLong();
+    private final Signal releases = new Signal();
     private final AtomicLong allParkedBytes = new AtomicLong();
     private final AtomicReference<@Nullable Share> leader = new AtomicReference<>();
 
@@ -78,6 +79,11 @@ public final class ConnectionMemory {
         return allParkedBytes.get() <= limitBytes / 2;
     }
 
+    /** Fires when {@link Share#mayTake} may have become true for a connection that waits. */
+    public Signal releases() {
+        return releases;
+    }
+
     private boolean isShort() {
         return heldBytes.get() > shortBytes;
     }
@@ -110,8 +116,11 @@ public final class ConnectionMemory {
             long change = newBytes - toldBytes;
             if (change >= STEP_BYTES || change <= -STEP_BYTES || (newBytes == 0 && change != 0)) {
                 toldBytes = newBytes;
-                heldBytes.addAndGet(change);
+                long held = heldBytes.addAndGet(change);
                 all.add(change);
+                if (change < 0 && (waited || held <= shortBytes || held - change + littleBytes > limitBytes)) {
+                    releases.fire();
+                }
             }
             if (!isLarge()) {
                 stopLeading();
@@ -123,18 +132,23 @@ public final class ConnectionMemory {
          * would prolong the alarm, and against the limit they would starve the consumers that can end it.
          */
         public void park(long newBytes) {
+            boolean wasFull = !mayPark();
             allParkedBytes.addAndGet(newBytes - parkedBytes);
             parkedBytes = newBytes;
+            if (wasFull && mayPark()) {
+                all.alarmChanges().fire();
+            }
         }
 
         /** Looks first: even an exchange that fails takes the cache line from all other cores. */
         private void stopLeading() {
             if (leader.get() == this) {
                 leader.set(null);
+                releases.fire();
             }
         }
 
-        /** Whether it may take so much more now. If not it is to ask again soon: it has to wait for others. */
+        /** Whether the connection may buffer this many more bytes. If not, it waits for {@link #releases}. */
         public boolean mayTake(long more) {
             boolean may = mayTakeNow(more);
             waited |= !may;

@@ -18,9 +18,6 @@ public final class MemoryBudget {
     /** What is at hand, at most: with more of it nothing is faster, but the heap is larger by several times as much. */
     private static final long MAX_AT_HAND_BYTES = 64 << 20;
 
-    /** A queue with less than this ready is not behind. */
-    private static final long MIN_THROTTLE_BYTES = 64 << 10;
-
     /** A queue that has less than this outstanding can always load, so that other queues' consumers cannot starve its own. */
     private static final long ALLOWANCE_BYTES = 1 << 20;
 
@@ -164,14 +161,6 @@ public final class MemoryBudget {
     /** Beyond which queues page out. Message ids do not count towards it. */
     private long atHandBytes() {
         return Math.min(Math.max(0, limitBytes - ids.heldBytes()) / 2, MAX_AT_HAND_BYTES);
-    }
-
-    /**
-     * With how much ready a queue should have its publishers go slower, if its consumers are fast: as much as is left of a sixteenth of
-     * what may be at hand. So many queues share what one alone may have, and none of them gets long. Any thread.
-     */
-    public long throttleBytes() {
-        return Math.max(MIN_THROTTLE_BYTES, atHandBytes() / 16 - heldBytes.get() + ids.heldBytes());
     }
 
     /** How much one queue should hold at most, if it can page out. Any thread. */

@@ -1,83 +1,73 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.flow.Credits;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.flow.Signal;
-import io.jumpmq.broker.flow.Throttle;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.port.QueuePort;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
-/** Decides whether publishers must wait: for memory, for the store, for overloaded loops, or on a router for the cluster. Any thread. */
+/** A node's flow control: its resource alarms, and each loop's credit with queues. Any thread. */
 public final class Backpressure {
-    /** Messages in flight to one loop above which publishers wait. */
-    private static final int MAX_WAITING = 100_000;
-
-    /** The limit on their bytes is half of the connections' memory, where they come from, but at least this. */
-    private static final long MIN_WAITING_BYTES = 4 << 20;
-
-    private final List<Loop> loops;
     private final MemoryBudget memory;
     private final MessageStore store;
     private final Supplier<Congestion> forwarding;
-    private final long maxWaitingBytes;
-    private final List<Throttle> throttles;
+    private final List<Credits> credits;
 
     /** @param forwarding see {@link #forwarding} */
     public Backpressure(List<Loop> loops, MemoryBudget memory, MessageStore store, Supplier<Congestion> forwarding) {
         this.forwarding = forwarding;
-        this.loops = loops;
         this.memory = memory;
         this.store = store;
-        this.maxWaitingBytes = Math.max(MIN_WAITING_BYTES, memory.connections().limitBytes() / 2);
-        this.throttles = loops.stream().map(loop -> new Throttle()).toList();
+        this.credits = loops.stream().map(Credits::new).toList();
         store.watchDiskAlarm(alarmChanges()::fire);
     }
 
-    /** Fires when an alarm of this node begins or ends, or that of a follower of a queue that it leads. */
+    /** Fires when an alarm of this node, or any queue's {@link QueuePort#alarm}, may have changed. */
     public Signal alarmChanges() {
         return memory.alarmChanges();
     }
 
-    /** What the publishers of a loop share while their queues are throttled. */
-    public Throttle throttle(Loop loop) {
-        return throttles.get(loop.index());
+    public Credits credits(Loop loop) {
+        return credits.get(loop.index());
     }
 
-    /** Why publishers must wait, if they must. */
+    void deleted(QueuePort queue) {
+        credits.forEach(ofLoop -> ofLoop.forget(queue));
+    }
+
+    /** The state of this node's memory and store, or of a router's uplink. */
     public Congestion congestion() {
         if (memory.isSpent()) {
             return Congestion.MEMORY;
         }
-        Congestion stores = store.congestion();
-        if (stores != Congestion.NONE) {
-            return stores;
-        }
-        for (Loop loop : loops) {
-            if (loop.backlog() > MAX_WAITING || loop.backlogBytes() > maxWaitingBytes) {
-                return Congestion.BUSY;
-            }
-        }
-        return forwarding();
+        Congestion ofStore = store.congestion();
+        return ofStore != Congestion.NONE ? ofStore : forwarding();
     }
 
-    /** Why this process can forward no more to other nodes. Only a router has such a limit. */
+    /** Why this process can forward nothing to other nodes. Only a router has such an alarm. */
     public Congestion forwarding() {
         return forwarding.get();
     }
 
-    /** Why a queue's node, this one or another, can take no more; null: it can. */
-    public @Nullable HomeCongestion congestionAt(QueuePort queue) {
-        if (!queue.isHere()) {
-            return queue.congestion();
+    /** The alarm that forbids publishing to these queues now, or empty. */
+    public String alarmFor(QueuePort... queues) {
+        return alarmFor(queues, congestion());
+    }
+
+    /** The same for a known state of this node, which applies to its own queues and to a message without a queue. */
+    public static String alarmFor(QueuePort[] queues, Congestion here) {
+        for (QueuePort queue : queues) {
+            String alarm = here.isAlarm() && queue.isHere() ? here.reason() : queue.alarm();
+            if (!alarm.isEmpty()) {
+                return alarm;
+            }
         }
-        HomeCongestion here = HomeCongestion.of(congestion());
-        return here == null ? queue.congestion() : here;
+        return queues.length == 0 ? here.reason() : "";
     }
 
     /** The resource alarms in effect on this node. */

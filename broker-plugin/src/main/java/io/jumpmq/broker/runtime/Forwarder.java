@@ -20,9 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes what leaves a queue for an exchange: dead letters, or delayed messages that are due. On the queue's loop.
- *
- * <p>Like any publisher it has limited credit: a window of bytes in flight, and little more once a target's node is congested. Unlike a
- * client it gets that little again whenever the target is empty, because draining the queue may be what ends an alarm.
  */
 final class Forwarder {
     /** Decides what becomes of a message that a target has not taken. */
@@ -44,6 +41,11 @@ final class Forwarder {
         @Override
         public long id() {
             return queue.id();
+        }
+
+        @Override
+        public boolean isStalled() {
+            return forwarder.credit.isStalled(queue.port());
         }
 
         @Override
@@ -71,27 +73,15 @@ final class Forwarder {
     }
 
     private static final long PAUSE_MILLIS = 500;
-    private static final long WINDOW_BYTES = 4 << 20;
-    private static final long MAX_AHEAD_BYTES = 512 << 10;
 
     private final QueueContext context;
     private final Catalog catalog;
     private final MemoryBudget memory;
 
-    private final Loop home;
+    private final Loop loop;
     private final QueueMailbox mailbox;
     private final Runnable onCredit;
-
-    /** What those take that have no answer yet. */
-    private long openBytes;
-
-    /** The last queue that was sent one; of those whose nodes could take no more, if there were any. */
-    private @Nullable QueuePort lastTarget;
-
-    /** What was sent to such nodes, which answer for transient ones all the same. */
-    private long aheadBytes;
-
-    private boolean isAsking;
+    private final ForwardCredit credit;
 
     private boolean awaitsCatalog;
     private int unanswered;
@@ -99,13 +89,14 @@ final class Forwarder {
     private Runnable onAllAnswered = () -> {};
 
     /** @param onCredit called on any thread when messages may be sent again */
-    Forwarder(QueueContext context, Loop home, QueueMailbox mailbox, Runnable onCredit) {
+    Forwarder(QueueContext context, QueueRecord source, Loop loop, QueueMailbox mailbox, Runnable onCredit) {
         this.onCredit = onCredit;
         this.context = context;
         this.catalog = context.commands().catalog();
         this.memory = context.memory();
-        this.home = home;
+        this.loop = loop;
         this.mailbox = mailbox;
+        this.credit = new ForwardCredit(context.backpressure().credits(loop), loop, source.isHolding(), onCredit);
     }
 
     /** The route of a message to these queues, of which there may be none. */
@@ -123,7 +114,7 @@ final class Forwarder {
     /** Answers in a call of its own, because the queue's core may be at work. */
     private void answer(Answer answer, PublishOutcome outcome, @Nullable QueueRecord queue, Failures failures) {
         mailbox.send(
-                home,
+                loop,
                 () -> {
                     Result result = switch (outcome) {
                         case ACCEPTED -> Result.DONE;
@@ -131,7 +122,7 @@ final class Forwarder {
                         case UNROUTABLE, REFUSED, UNREACHABLE, STALE, UNKNOWN ->
                             failures.retries(outcome, queue) ? Result.FAILED : Result.DONE;
                     };
-                    answer.answered(result, home.nowMillis());
+                    answer.answered(result, loop.nowMillis());
                     countAnswer();
                 },
                 this::countAnswer);
@@ -152,45 +143,25 @@ final class Forwarder {
     }
 
     private void sendTo(QueuePort target, Message message, boolean retriesRefusal, Publication.Settlement settlement) {
-        if (context.backpressure().congestionAt(target) != null) {
-            lastTarget = target;
-            aheadBytes += message.footprint();
-        } else if (aheadBytes == 0) {
-            lastTarget = target;
-        }
+        credit.spend(target, message.footprint());
         long bytes = (target.isHere() ? 1L : 2L) * message.footprint(); // A link has an encoded copy.
-        hold(bytes);
-        target.publish(home, new Publication(message, 0, 0, retriesRefusal, 1, home, (publication, outcome) -> {
-            hold(-bytes);
+        memory.add(bytes);
+        target.publish(loop, new Publication(message, 0, 0, retriesRefusal, 1, loop, (publication, outcome) -> {
+            memory.add(-bytes);
             settlement.settled(publication, outcome);
         }));
     }
 
-    private void hold(long bytes) {
-        openBytes += bytes;
-        memory.add(bytes);
-    }
-
     /** Whether another message may be sent. If not, an answer or a call of {@code onCredit} follows. */
     boolean hasCredit() {
-        if (pauses > 0 || !context.queues().isForwarding() || mustAwaitCatalog()) {
-            return false;
-        }
-        QueuePort target = lastTarget;
-        if (aheadBytes > 0 && target != null && context.backpressure().congestionAt(target) == null) {
-            aheadBytes = 0;
-        } else if (aheadBytes > MAX_AHEAD_BYTES && target != null && !isAsking) {
-            isAsking = true;
-            target.awaitCapacity(home, this::renewCredit);
-        }
-        return aheadBytes <= MAX_AHEAD_BYTES && openBytes <= WINDOW_BYTES;
+        return pauses == 0 && context.queues().isForwarding() && !mustAwaitCatalog() && !credit.isBlocked();
     }
 
     /** A queue starts while the catalog is still being recovered, when its exchange may lack bindings. */
     private boolean mustAwaitCatalog() {
         if (!awaitsCatalog && catalog.isChanging()) {
             awaitsCatalog = true;
-            context.commands().loop().submit(loop -> loop.submit(Forwarder::catalogChanged, this), home);
+            context.commands().loop().submit(loop -> loop.submit(Forwarder::catalogChanged, this), loop);
         }
         return awaitsCatalog;
     }
@@ -203,18 +174,12 @@ final class Forwarder {
     /** See {@link io.jumpmq.broker.queue.port.QueueLeader#pauseDeadLetters}. */
     boolean pause() {
         pauses++;
-        home.schedule(
+        loop.schedule(
                 () -> {
                     pauses--;
                     onCredit.run();
                 },
                 PAUSE_MILLIS);
         return unanswered == 0;
-    }
-
-    private void renewCredit() {
-        isAsking = false;
-        aheadBytes = 0;
-        onCredit.run();
     }
 }

@@ -52,7 +52,7 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
         this.loop = loop;
 
         this.memory = memory;
-        this.forwarder = new Forwarder(context, loop, mailbox, onCredit);
+        this.forwarder = new Forwarder(context, queue, loop, mailbox, onCredit);
         this.delays = queue.isHolding() ? new DelayedPublisher(context, queue, loop, mailbox, forwarder) : null;
         this.core = new MessageQueue(queue.name(), queue.settings(), this, log, 0);
         this.deletion = new QueueDeletion(context, queue, loop, mailbox, core);

@@ -16,7 +16,6 @@ import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.Fetched;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
@@ -59,7 +58,7 @@ final class LocalQueue implements QueueLeader {
     private final LocalPublishes publishes;
     private final LocalConsumers consumers;
     private final PendingGets gets;
-    private final CapacityWaits capacity;
+    private final CreditGrants grants;
     private final Resumptions resumptions;
     private final Receiver<Delivery> acknowledge = this::acknowledge;
 
@@ -87,7 +86,7 @@ final class LocalQueue implements QueueLeader {
         this.publishes = new LocalPublishes(context, queue, loop, mailbox, core, deletion, stamps, gate, safety);
         this.consumers = new LocalConsumers(queue, loop, core, deletion);
         this.gets = new PendingGets(core, loop);
-        this.capacity = new CapacityWaits(context, loop, core, log);
+        this.grants = new CreditGrants(context, queue, loop, core, log);
         this.resumptions = new Resumptions(context, queue, loop, mailbox, log, core, consumers, stamps);
         if (queue.settings().quorum()) {
             log.stop();
@@ -97,9 +96,9 @@ final class LocalQueue implements QueueLeader {
     private void afterWork() {
         if (mailbox.isOpen()) {
             gets.answer();
-            capacity.checkQueue();
+            grants.update();
         }
-        memory.update(core, loop.nowMillis());
+        memory.update(core);
         alarm.update();
     }
 
@@ -187,7 +186,7 @@ final class LocalQueue implements QueueLeader {
             seen = isStarted ? Math.min(core.noteSeen(), core.nextPosition() - 1) : seen;
             consumers.moved();
             gets.turnAway();
-            capacity.release();
+            grants.grantAll();
             resumptions.refuse(new QueueReply.NotLeader<>());
             mailbox.close();
         }
@@ -203,8 +202,8 @@ final class LocalQueue implements QueueLeader {
 
     private void release() {
         safety.abandon();
-        capacity.release();
-        memory.update(core, loop.nowMillis());
+        grants.grantAll();
+        memory.update(core);
         memory.close();
     }
 
@@ -307,19 +306,19 @@ final class LocalQueue implements QueueLeader {
     }
 
     @Override
-    public boolean isThrottled() {
-        return memory.isThrottled() || log.isThrottled() || loop.isBehind();
+    public int creditWindow() {
+        return grants.hasAlarm() ? 0 : LOCAL_WINDOW_BYTES;
     }
 
     @Override
-    public @Nullable HomeCongestion congestion() {
-        return log.congestion();
+    public String alarm() {
+        return log.alarm();
     }
 
     @Override
-    public void awaitCapacity(Loop from, Runnable then) {
-        Runnable answer = () -> loop.send(from, Runnable::run, then);
-        mailbox.send(from, () -> capacity.add(answer), answer);
+    public void requestCredit(Loop from, Runnable grant) {
+        Runnable answer = () -> loop.send(from, Runnable::run, grant);
+        mailbox.send(from, () -> grants.request(answer), answer);
     }
 
     // Messages out.

@@ -85,6 +85,7 @@ public final class QueueRegistry {
     /** A queue is gone. */
     public void deleted(QueueRecord queue) {
         placement.deleted(queue, this);
+        context.backpressure().deleted(queue.port());
     }
 
     /** Runs a queue without replicas here, directly on the store's log. */

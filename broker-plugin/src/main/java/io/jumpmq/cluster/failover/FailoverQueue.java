@@ -11,7 +11,6 @@ import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Fetched;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
@@ -24,7 +23,6 @@ import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -43,9 +41,6 @@ public final class FailoverQueue implements QueuePort {
 
     /** By loop index. Created at the loop's first use of the queue. */
     private final AtomicReferenceArray<@Nullable OriginQueue> byLoop;
-
-    /** How many loops keep a full window of publishes. */
-    private final AtomicInteger fullWindows = new AtomicInteger();
 
     private volatile Route route;
 
@@ -72,6 +67,9 @@ public final class FailoverQueue implements QueuePort {
     public void follow(Route next) {
         Route before = route;
         route = next;
+        if (before.port().creditWindow() == 0 || next.port().creditWindow() == 0) {
+            origins.alarmChanged();
+        }
         boolean isNewEpoch = next.epoch() != before.epoch() || !before.leadsTo(next.site());
         if (isNewEpoch) {
             noteUp();
@@ -182,39 +180,29 @@ public final class FailoverQueue implements QueuePort {
         on(from).publishes.add(publication.message(), publication);
     }
 
-    void countFullWindows(int change) {
-        fullWindows.addAndGet(change);
-    }
-
     @Override
-    public @Nullable HomeCongestion congestion() {
-        Route now = route;
+    public String alarm() {
         Detour via = detour;
-        HomeCongestion atLeader = via == null ? now.port().congestion() : via.congestion(now.port());
-        if (atLeader != null) {
-            return atLeader;
-        }
-        return fullWindows.get() > 0 || (origins.isMemorySpent() && keepsPublishes()) ? HomeCongestion.BUSY : null;
-    }
-
-    private boolean keepsPublishes() {
-        for (int loop = 0; loop < byLoop.length(); loop++) {
-            OriginQueue queue = byLoop.get(loop);
-            if (queue != null && !queue.publishes.isEmpty()) {
-                return true;
-            }
-        }
-        return false;
+        return via == null ? route.port().alarm() : via.alarm(route.port());
     }
 
     @Override
-    public void awaitCapacity(Loop from, Runnable then) {
-        route.port().awaitCapacity(from, then);
+    public void requestCredit(Loop from, Runnable grant) {
+        Detour via = detour;
+        Runnable request = () -> on(from).publishes.requestCredit(grant);
+        if (via == null) {
+            request.run();
+        } else {
+            via.requestCredit(from, request);
+        }
     }
 
+    /** Unanswered publishes take this node's memory too. */
     @Override
-    public boolean isThrottled() {
-        return route.port().isThrottled();
+    public int creditWindow() {
+        return origins.isMemorySpent() || route.port().creditWindow() == 0
+                ? 0
+                : origins.limits().publishBytes();
     }
 
     @Override

@@ -77,6 +77,10 @@ public final class Origins {
         return drops;
     }
 
+    void alarmChanged() {
+        memory.alarmChanges().fire();
+    }
+
     boolean isMemorySpent() {
         return memory.isSpent();
     }

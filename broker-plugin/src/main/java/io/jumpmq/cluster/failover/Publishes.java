@@ -70,17 +70,16 @@ final class Publishes {
     }
 
     private final OriginQueue owner;
+    private final CreditRequests credit;
     private final UnackedDeliveries<Kept> kept = new UnackedDeliveries<>();
     private @Nullable Answers answers;
     private int inFlight;
-    private long bytes;
-    private boolean isFull;
 
     Publishes(OriginQueue owner) {
         this.owner = owner;
+        this.credit = new CreditRequests(owner.loop);
     }
 
-    /** Any thread, for which the answer is a moment old. */
     boolean isEmpty() {
         return kept.size() == 0;
     }
@@ -96,12 +95,17 @@ final class Publishes {
         owner.refreshPosition();
         Kept publish = new Kept(message, publication);
         long number = kept.add(publish);
-        count(message.footprint());
+        owner.origin.keep(message.footprint());
         if (leader != null && leader.takesWork()) {
             send(leader, number, publish);
         } else {
             owner.requireLeader();
         }
+    }
+
+    void requestCredit(Runnable grant) {
+        Attachment leader = owner.attachment();
+        credit.add(leader != null && leader.takesWork() ? leader.port : null, kept.nextTag(), kept.size(), grant);
     }
 
     /** The lowest position at which a leader may have one of them. */
@@ -130,6 +134,7 @@ final class Publishes {
             }
             send(leader, number, publish);
         });
+        credit.resend(leader.port);
     }
 
     private void send(Attachment leader, long number, Kept publish) {
@@ -137,7 +142,7 @@ final class Publishes {
         Detour detour = owner.queue.detour();
         if (detour != null && detour.publish(owner.loop, publish.message, client)) {
             kept.take(number);
-            count(-publish.message.footprint());
+            release(number, publish);
             return;
         }
         Publication sent = new Publication(
@@ -175,7 +180,7 @@ final class Publishes {
             owner.resigned(leader);
         } else {
             kept.take(number);
-            finish(publish, outcome);
+            finish(number, publish, outcome);
         }
         owner.answered(leader);
     }
@@ -183,6 +188,7 @@ final class Publishes {
     void detached() {
         answers = null;
         inFlight = 0;
+        credit.detached();
     }
 
     /** @param ifUnsent the outcome of those that no leader can have taken */
@@ -190,15 +196,15 @@ final class Publishes {
         boolean isDeleted = owner.queue.record().isDeleted();
         kept.takeUpTo(kept.nextTag() - 1, (number, publish) -> {
             PublishOutcome lost = publish.attempts > 0 ? PublishOutcome.UNKNOWN : ifUnsent;
-            finish(publish, isDeleted ? PublishOutcome.DELETED : lost);
+            finish(number, publish, isDeleted ? PublishOutcome.DELETED : lost);
             if (publish.publication == null && !isDeleted) {
                 owner.queue.route().port().countDrop();
             }
         });
     }
 
-    private void finish(Kept publish, PublishOutcome outcome) {
-        count(-publish.message.footprint());
+    private void finish(long number, Kept publish, PublishOutcome outcome) {
+        release(number, publish);
         if (publish.publication != null) {
             publish.publication.answer(owner.loop, outcome);
             return;
@@ -209,13 +215,8 @@ final class Publishes {
         }
     }
 
-    private void count(long more) {
-        bytes += more;
-        owner.origin.keep(more);
-        int window = owner.queue.origins().limits().publishBytes();
-        if (isFull ? bytes <= window / 2 : bytes > window) {
-            isFull = !isFull;
-            owner.queue.countFullWindows(isFull ? 1 : -1);
-        }
+    private void release(long number, Kept publish) {
+        owner.origin.keep(-publish.message.footprint());
+        credit.answered(number);
     }
 }

@@ -8,7 +8,6 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueLeader;
@@ -42,10 +41,15 @@ public final class LegacyMove implements Detour {
     private final Loop loop;
 
     /** By loop. */
-    private final List<ArrayDeque<Publication>> held;
+    private final List<ArrayDeque<Held>> held;
 
     /** Null between moves. */
     private volatile @Nullable Phase phase;
+
+    /** A publish or a credit request that waits during the last step. */
+    private interface Held {
+        void release(@Nullable Phase now);
+    }
 
     /** The time between two steps that change where publishes go. */
     private static final class Phase {
@@ -73,8 +77,7 @@ public final class LegacyMove implements Detour {
         this.queue = queue;
         this.record = queue.record();
         this.loop = node.queues().loopOf(record);
-        this.held =
-                node.loops().stream().map(each -> new ArrayDeque<Publication>()).toList();
+        this.held = node.loops().stream().map(each -> new ArrayDeque<Held>()).toList();
     }
 
     /**
@@ -177,11 +180,12 @@ public final class LegacyMove implements Detour {
 
     @Override
     public boolean publish(Loop from, Message message, @Nullable Publication publication) {
-        ArrayDeque<Publication> waiting = held.get(from.index());
+        ArrayDeque<Held> waiting = held.get(from.index());
         if (phase == null && waiting.isEmpty()) {
             return false;
         }
-        waiting.add(publication != null ? publication : new Publication(message, 0, 1, from, this::countDrop));
+        Publication sent = publication != null ? publication : new Publication(message, 0, 1, from, this::countDrop);
+        waiting.add(now -> send(from, now, sent));
         release(from);
         return true;
     }
@@ -195,15 +199,19 @@ public final class LegacyMove implements Detour {
         if (now != null && now.holds && !now.isOverdue) {
             return;
         }
-        ArrayDeque<Publication> waiting = held.get(from.index());
-        for (Publication next = waiting.poll(); next != null; next = waiting.poll()) {
-            if (now == null) {
-                queue.route().port().publish(from, next);
-            } else if (now.holds) {
-                next.answer(from, PublishOutcome.UNREACHABLE);
-            } else {
-                now.source.publish(from, next);
-            }
+        ArrayDeque<Held> waiting = held.get(from.index());
+        for (Held next = waiting.poll(); next != null; next = waiting.poll()) {
+            next.release(now);
+        }
+    }
+
+    private void send(Loop from, @Nullable Phase now, Publication publication) {
+        if (now == null) {
+            queue.route().port().publish(from, publication);
+        } else if (now.holds) {
+            publication.answer(from, PublishOutcome.UNREACHABLE);
+        } else {
+            now.source.publish(from, publication);
         }
     }
 
@@ -215,14 +223,24 @@ public final class LegacyMove implements Detour {
     }
 
     @Override
-    public @Nullable HomeCongestion congestion(QueuePort leader) {
+    public String alarm(QueuePort leader) {
         Phase now = phase;
         if (now == null) {
-            return leader.congestion();
-        } else if (now.isOverdue) {
-            return null;
+            return leader.alarm();
         }
-        return now.holds ? HomeCongestion.BUSY : now.source.congestion();
+        return now.holds ? "" : now.source.alarm();
+    }
+
+    @Override
+    public void requestCredit(Loop from, Runnable grant) {
+        held.get(from.index()).add(now -> {
+            if (now == null || now.holds) {
+                from.send(from, Runnable::run, grant);
+            } else {
+                now.source.requestCredit(from, grant);
+            }
+        });
+        release(from);
     }
 
     @Override

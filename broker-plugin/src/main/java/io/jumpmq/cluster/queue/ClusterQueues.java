@@ -281,7 +281,7 @@ public final class ClusterQueues implements QueuePlacement {
         return peers.computeIfAbsent(
                 node,
                 unused -> new LeaderNode(
-                        node, self, formats, links, loops, drops, parts().node.backpressure()::forwarding));
+                        node, self, formats, links, loops, drops, parts().node.backpressure()));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
@@ -19,16 +20,12 @@ import io.netty.buffer.Unpooled;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 
 /** Passes a remote origin's publishes to this node's leaders, and reports their outcomes at the end of each turn. */
 final class HostedPublishes {
-    /** So much later it is looked again whether this node can take more. */
-    private static final int CONGESTED_MILLIS = 20;
 
     private final Broker broker;
     private final String node;
@@ -37,30 +34,25 @@ final class HostedPublishes {
     private final MessageReader reader;
     private final RouteCheck routes;
     private final OldOriginAdapter adapter;
+    private final Signal.Watch alarmWatch;
 
     /** By the store ids of the attached queues. */
     private final LongObjectMap<OutcomeRun> outcomes = new LongObjectHashMap<>();
 
     private final List<OutcomeRun> unflushed = new ArrayList<>();
 
-    /** Queues whose publishers were told to pause, by their ids. */
-    private final Map<Long, QueuePort> throttled = new HashMap<>();
-
     private long receivedNumber;
     private long receivedBytes;
-    private long toldReceivedBytes;
-    private long takenBytes;
-    private long toldTakenBytes;
-    private long toldSafe;
-    private String toldAlarm = "";
-    private boolean looksAgain;
+    private long reportedBytes;
+    private String reportedAlarm = "";
 
     HostedPublishes(Broker broker, String node, Loop loop, Outbox outbox, List<MessageFormat> formats) {
         this.broker = broker;
         this.node = node;
         this.loop = loop;
         this.outbox = outbox;
-        this.adapter = new OldOriginAdapter(outbox);
+        this.adapter = new OldOriginAdapter(outbox, broker.backpressure().credits(loop));
+        this.alarmWatch = broker.backpressure().alarmChanges().watch(loop, outbox::wake);
         this.reader = new MessageReader(formats);
         this.routes = new RouteCheck(broker);
     }
@@ -91,7 +83,10 @@ final class HostedPublishes {
                 : adapter.nextPublish();
         int start = in.readerIndex();
         NumberedPublish publish = PublishCodec.read(in, origin, reader, loop, answers);
-        count(id, leader, in.readerIndex() - start);
+        count(in.readerIndex() - start);
+        if (order != Order.ENQUEUE) {
+            adapter.spend(leader, publish.publication().message());
+        }
         // Only the leader knows whether an earlier attempt arrived; if so, a refusal would put a copy in another queue.
         leader.publish(loop, routes.refuses(id, leader, publish.publication()) ? publish.asStale() : publish);
     }
@@ -104,7 +99,8 @@ final class HostedPublishes {
         int bytes = in.readerIndex() - start;
         return () -> {
             QueuePort queue = leader.get();
-            count(id, queue, bytes);
+            count(bytes);
+            adapter.spend(queue, publication.message());
             if (awaited == Awaited.NOT) {
                 queue.publish(loop, publication.message());
                 publication.settle(PublishOutcome.ACCEPTED, true);
@@ -116,10 +112,7 @@ final class HostedPublishes {
         };
     }
 
-    private void count(long id, QueuePort queue, int bytes) {
-        if (queue.isThrottled() && throttled.put(id, queue) == null) {
-            tellThrottle(id, true);
-        }
+    private void count(int bytes) {
         receivedNumber++;
         receivedBytes += bytes;
         outbox.wake();
@@ -159,56 +152,31 @@ final class HostedPublishes {
         outbox.answer(in.readLong(), new QueueReply.Answered<>(isAwaited), ByteBuf::writeBoolean);
     }
 
-    private void tellHave() {
-        long safe = adapter.flush();
-        if (takenBytes != toldTakenBytes || safe != toldSafe) {
-            toldTakenBytes = takenBytes;
-            toldSafe = safe;
-            outbox.begin(Report.HAVE, toldSafe).writeLong(takenBytes);
-            outbox.end();
-        }
-        if (receivedBytes != toldReceivedBytes) {
-            toldReceivedBytes = receivedBytes;
-            outbox.extend(Numbers.RECEIVED, Unpooled.copyLong(receivedNumber, receivedBytes));
-        }
-    }
-
     /** Called at the end of each turn. */
     void writeAnswers() {
         unflushed.forEach(OutcomeRun::flush);
         unflushed.clear();
         Congestion congestion = broker.backpressure().congestion();
-        if (congestion == Congestion.NONE) {
-            takenBytes = receivedBytes;
+        adapter.flush(receivedBytes, congestion.isAlarm());
+        if (receivedBytes != reportedBytes) {
+            reportedBytes = receivedBytes;
+            outbox.extend(Numbers.RECEIVED, Unpooled.copyLong(receivedNumber, receivedBytes));
         }
-        tellHave();
-        tell(congestion.isAlarm() ? congestion.reason() + " on node " + node : "");
-        throttled.entrySet().removeIf(queue -> {
-            boolean isOver = !queue.getValue().isThrottled();
-            if (isOver) {
-                tellThrottle(queue.getKey(), false);
-            }
-            return isOver;
-        });
-        if (!looksAgain && (takenBytes != receivedBytes || !toldAlarm.isEmpty() || !throttled.isEmpty())) {
-            looksAgain = true;
-            loop.schedule(this::lookAgain, CONGESTED_MILLIS);
-        }
+        reportAlarm(congestion.isAlarm() ? congestion.reason() + " on node " + node : "");
     }
 
-    private void tellThrottle(long queue, boolean on) {
-        outbox.begin(Report.THROTTLE, queue).writeBoolean(on);
-        outbox.end();
+    /** The lane has opened. */
+    void start() {
+        alarmWatch.start();
     }
 
-    private void lookAgain() {
-        looksAgain = false;
-        outbox.wake();
+    void close() {
+        alarmWatch.stop();
     }
 
-    private void tell(String alarm) {
-        if (!alarm.equals(toldAlarm)) {
-            toldAlarm = alarm;
+    private void reportAlarm(String alarm) {
+        if (!alarm.equals(reportedAlarm)) {
+            reportedAlarm = alarm;
             Wire.writeString(outbox.begin(Report.CONGESTION, 0), alarm);
             outbox.end();
         }

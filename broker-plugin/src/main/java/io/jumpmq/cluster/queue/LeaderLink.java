@@ -3,7 +3,6 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.cluster.link.Links;
-import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +27,6 @@ final class LeaderLink {
 
     // Reported over the current lane, and reset when it closes.
     private volatile String alarm = "";
-    private final Map<Long, RemoteQueue> throttled = new HashMap<>();
 
     /** That of the last delivery that came by any lane: those of earlier ones must not be taken for it. */
     private int lastAttempt;
@@ -145,19 +143,6 @@ final class LeaderLink {
         peer.alarmChanged();
     }
 
-    /** Whether publishers to a queue should pause for its consumers. */
-    void onThrottle(long id, boolean on) {
-        RemoteQueue queue = on ? peer.queue(id) : throttled.remove(id);
-        if (queue == null) {
-            return;
-        }
-        if (!on) {
-            queue.throttle(-1);
-        } else if (throttled.putIfAbsent(id, queue) == null) {
-            queue.throttle(1);
-        }
-    }
-
     /** A lane has closed, or failed to open. */
     void lost() {
         boolean wasOpen = lane != null && lane.isOpen();
@@ -168,8 +153,6 @@ final class LeaderLink {
         lags = Map.of();
         unreceived = QueueLag.NONE;
         onAlarm("");
-        throttled.values().forEach(queue -> queue.throttle(-1));
-        throttled.clear();
         isConnecting = false;
         isDown = peer.isUsed();
         if (isDown) {

@@ -1,15 +1,14 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.stats.LinkFigures;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueLag;
+import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.cluster.failover.FailoverQueue;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.metrics.DropCounters;
@@ -19,10 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Another node that leads queues, with one link for each local loop. Any thread. */
@@ -47,17 +44,13 @@ final class LeaderNode {
 
     private final AtomicLong lastConsumer = new AtomicLong();
 
-    /** How many links have a full publish window. */
-    private final AtomicInteger full = new AtomicInteger();
-
-    /** This process's own limit on all that it sends to queues. */
-    private final Supplier<Congestion> forwarding;
+    private final Backpressure backpressure;
 
     private final DropCounters drops;
     private final LongAdder dropped = new LongAdder();
 
     /** The alarm that any of the links has reported. */
-    private volatile @Nullable HomeCongestion alarm;
+    private volatile String alarm = "";
 
     LeaderNode(
             NodeId node,
@@ -66,8 +59,8 @@ final class LeaderNode {
             Links links,
             List<Loop> loops,
             DropCounters drops,
-            Supplier<Congestion> forwarding) {
-        this.forwarding = forwarding;
+            Backpressure backpressure) {
+        this.backpressure = backpressure;
         this.drops = drops;
         this.node = node;
         this.self = self;
@@ -129,6 +122,9 @@ final class LeaderNode {
 
     void remove(RemoteQueue queue) {
         queues.remove(queue.id(), queue);
+        if (!alarm.isEmpty()) {
+            backpressure.alarmChanges().fire();
+        }
     }
 
     Collection<RemoteQueue> queues() {
@@ -208,28 +204,22 @@ final class LeaderNode {
         return consumers.get(consumer);
     }
 
-    /** Changes the count of full publish windows. */
-    void full(int change) {
-        full.addAndGet(change);
-    }
-
     synchronized void alarmChanged() {
+        String before = alarm;
         alarm = links.stream()
                 .map(LeaderLink::alarm)
                 .filter(why -> !why.isEmpty())
                 .findFirst()
-                .map(HomeCongestion::new)
-                .orElse(null);
+                .orElse("");
+        if (!alarm.equals(before)) {
+            backpressure.alarmChanges().fire();
+        }
     }
 
-    /** Why publishers are blocked, or null. */
-    @Nullable HomeCongestion congestion() {
-        HomeCongestion lasting = alarm;
-        if (lasting != null) {
-            return lasting;
-        }
-        HomeCongestion own = HomeCongestion.of(forwarding.get());
-        return own == null && full.get() > 0 ? HomeCongestion.BUSY : own;
+    /** The node's alarm, or that of this router; empty if there is none. */
+    String alarm() {
+        String reported = alarm;
+        return reported.isEmpty() ? backpressure.forwarding().reason() : reported;
     }
 
     @Nullable RemoteQueue queue(long id) {

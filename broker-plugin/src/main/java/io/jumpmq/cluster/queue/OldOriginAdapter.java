@@ -1,5 +1,9 @@
 package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.flow.CreditAccount;
+import io.jumpmq.broker.flow.CreditSource;
+import io.jumpmq.broker.flow.Credits;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.ConfirmWindow;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.LeaderPort;
@@ -16,13 +20,19 @@ final class OldOriginAdapter implements ConfirmWindow.Output {
     private record Held(LeaderPort queue, Delivery delivery) {}
 
     private final Outbox outbox;
+    private final CreditAccount credit;
     private final UnackedDeliveries<Held> held = new UnackedDeliveries<>();
     private final ConfirmWindow window = new ConfirmWindow();
 
     /** The outcomes that are not acceptances, until they are sent. */
     private final Map<Long, PublishOutcome> failures = new HashMap<>();
 
-    OldOriginAdapter(Outbox outbox) {
+    // As last reported.
+    private long takenBytes;
+    private long confirmed;
+
+    OldOriginAdapter(Outbox outbox, Credits credits) {
+        this.credit = new CreditAccount(credits, 0, outbox::wake);
         this.outbox = outbox;
     }
 
@@ -54,10 +64,21 @@ final class OldOriginAdapter implements ConfirmWindow.Output {
         };
     }
 
-    /** Sends the single outcomes, and returns the cumulative confirm for {@link Report#HAVE}. */
-    long flush() {
+    /** Spends credit for the origin, which requests none. */
+    void spend(CreditSource queue, Message message) {
+        credit.spend(queue, message.footprint());
+    }
+
+    /** Sends the outcomes. The received bytes leave the origin's window unless it has to wait. */
+    void flush(long receivedBytes, boolean hasAlarm) {
         window.flush(this);
-        return window.oldest() - 1;
+        long taken = hasAlarm || credit.isBlocked() ? takenBytes : receivedBytes;
+        if (taken != takenBytes || window.oldest() - 1 != confirmed) {
+            takenBytes = taken;
+            confirmed = window.oldest() - 1;
+            outbox.begin(Report.HAVE, confirmed).writeLong(takenBytes);
+            outbox.end();
+        }
     }
 
     @Override

@@ -88,7 +88,7 @@ final class OriginLane implements LaneHandler {
         this.outbox = new Outbox(loop, this::endTurn);
         this.batches = new BatchReader(peer.self());
         this.reader = new MessageReader(peer.formats());
-        this.publishes = new SentPublishes(peer, loop);
+        this.publishes = new SentPublishes(loop);
         this.adapter = new OldLeaderAdapter(this, link);
     }
 
@@ -422,12 +422,12 @@ final class OriginLane implements LaneHandler {
             switch (report) {
                 case OUTCOMES -> OutcomeRun.read(in, ledgers.get(subject));
                 case HAVE -> {
-                    publishes.have(subject, in.readLong());
+                    publishes.received(subject, in.readLong());
                     adapter.acceptedUpTo(subject);
                 }
                 case OUTCOME -> adapter.answered(subject, Numbers.PUBLISH_OUTCOMES.read(in));
                 case CONGESTION -> link.onAlarm(Wire.readString(in));
-                case THROTTLE -> link.onThrottle(subject, in.readBoolean());
+                case THROTTLE -> in.readBoolean();
                 case ANSWER -> requests.complete(subject, in);
                 case FIGURES -> peer.figures(subject, FiguresCodec.read(in));
                 default -> toConsumer(report, subject, in);
@@ -508,7 +508,7 @@ final class OriginLane implements LaneHandler {
     void giveUp() {
         isGivenUp = true;
         outbox.close();
-        publishes.close();
+
         adapter.failAll(isOpen ? PublishOutcome.UNKNOWN : PublishOutcome.UNREACHABLE);
         List<Consumer> served = new ArrayList<>(consumers.values());
         consumers.keySet().forEach(peer::forget);

@@ -112,6 +112,7 @@ final class QueueHost implements LaneHandler {
 
     @Override
     public void opened(Lane opened) {
+        publishes.start();
         lane = opened;
         visitors.add(opened.peer(), this);
         outbox.open(opened);
@@ -168,6 +169,7 @@ final class QueueHost implements LaneHandler {
         outbox.close();
         deferred.clear();
         figures.close();
+        publishes.close();
         deliveries.takeBack().forEach(parting -> suspendOr(parting, () -> parting.interrupt(loop, Settlement.REQUEUE)));
         deliveries.resuming().stream()
                 .filter(outlivingLane::containsKey)
@@ -301,7 +303,7 @@ final class QueueHost implements LaneHandler {
             case AWAIT_CAPACITY -> {
                 long requestId = in.readLong();
                 queue(id)
-                        .awaitCapacity(
+                        .requestCredit(
                                 loop,
                                 () -> outbox.answer(requestId, new QueueReply.Answered<>(true), ByteBuf::writeBoolean));
             }

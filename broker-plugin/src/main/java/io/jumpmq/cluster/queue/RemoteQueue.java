@@ -10,7 +10,6 @@ import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Fetched;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
@@ -27,8 +26,6 @@ import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
 /** The proxy of a leader on another node. Each loop uses its own lane to that node. */
 final class RemoteQueue implements LeaderPort {
@@ -38,9 +35,6 @@ final class RemoteQueue implements LeaderPort {
     private final long id;
     private final LeaderNode peer;
     private final UnreachableQueue unreachable;
-
-    /** How many lanes report the queue as throttled. */
-    private final AtomicInteger throttled = new AtomicInteger();
 
     private volatile boolean isClosed;
     private volatile QueueFigures figures = UnreachableQueue.NO_FIGURES;
@@ -151,18 +145,18 @@ final class RemoteQueue implements LeaderPort {
 
     /** A node before protocol version 3 sends no notice, and has to be asked. */
     @Override
-    public void awaitCapacity(Loop from, Runnable then) {
+    public void requestCredit(Loop from, Runnable then) {
         OriginLane lane = peer.lane(from);
         if (lane == null) {
-            unreachable.awaitCapacity(from, then);
+            unreachable.requestCredit(from, then);
         } else if (lane.speaksVersion3()) {
             lane.ask(Order.AWAIT_CAPACITY, id, reply -> then.run(), ByteBuf::readBoolean);
         } else {
             stat(from, reply -> {
-                if (congestion() != null
+                if (!alarm().isEmpty()
                         && reply instanceof QueueReply.Answered<QueueStat> stat
                         && stat.value().ready() + figures.unacknowledged() > 0) {
-                    from.schedule(() -> awaitCapacity(from, then), ASK_AGAIN_MILLIS);
+                    from.schedule(() -> requestCredit(from, then), ASK_AGAIN_MILLIS);
                 } else {
                     then.run();
                 }
@@ -171,17 +165,13 @@ final class RemoteQueue implements LeaderPort {
     }
 
     @Override
-    public boolean isThrottled() {
-        return throttled.get() > 0;
-    }
-
-    void throttle(int change) {
-        throttled.addAndGet(change);
+    public int creditWindow() {
+        return alarm().isEmpty() ? LOCAL_WINDOW_BYTES : 0;
     }
 
     @Override
-    public @Nullable HomeCongestion congestion() {
-        return isClosed ? null : peer.congestion();
+    public String alarm() {
+        return isClosed ? "" : peer.alarm();
     }
 
     @Override

@@ -2,13 +2,13 @@ package io.jumpmq.cluster.queue;
 
 /** The kinds of record from a leader's node to an origin. Each names a queue, consumer, request or publish. */
 enum Report {
-    /** The bytes that have left the publish window, and a cumulative confirm. */
+    /** For an origin before version 4: the bytes that have left its publish window, and a cumulative confirm. */
     HAVE,
     /** The outcome of a publish that the cumulative confirm does not cover. */
     OUTCOME,
     /** The text of the node's resource alarm; empty when it ends. */
     CONGESTION,
-    /** Whether publishers to a queue should pause for its consumers. */
+    /** Sent only before version 4, and ignored. */
     THROTTLE,
     SUBSCRIBED,
     DELIVERY,

@@ -11,13 +11,11 @@ import java.util.ArrayDeque;
 
 /** Encodes the messages that one lane sends, and measures how many are in flight. */
 final class SentPublishes {
-    /** Publishers block while more encoded bytes than this are in flight. */
-    private static final int WINDOW_BYTES = 4 << 20;
+    private static final int MAX_UNRECEIVED_BYTES = 32 << 20;
 
     /** When the bytes from an offset on were sent. */
     private record Mark(long offset, long millis) {}
 
-    private final LeaderNode peer;
     private final Loop loop;
     private final MessageWriter writer = new MessageWriter();
 
@@ -28,11 +26,9 @@ final class SentPublishes {
     private long sentBytes;
     private long receivedNumber;
     private long receivedBytes;
-    private long takenBytes;
-    private boolean isFull;
 
-    SentPublishes(LeaderNode peer, Loop loop) {
-        this.peer = peer;
+    SentPublishes(Loop loop) {
+
         this.loop = loop;
     }
 
@@ -66,10 +62,6 @@ final class SentPublishes {
             marks.add(new Mark(sentBytes, loop.nowMillis()));
         }
         sentBytes += bytes;
-        if (!isFull && sentBytes - takenBytes > WINDOW_BYTES) {
-            isFull = true;
-            peer.full(1);
-        }
     }
 
     /** The peer has received this many publishes and bytes. */
@@ -87,7 +79,7 @@ final class SentPublishes {
 
     /** Whether direct replies must be dropped. No flow control limits them. */
     boolean isOverrun() {
-        return sentBytes - receivedBytes > 8L * WINDOW_BYTES;
+        return sentBytes - receivedBytes > MAX_UNRECEIVED_BYTES;
     }
 
     /** The publishes whose receipt the peer has not reported. */
@@ -96,23 +88,5 @@ final class SentPublishes {
                 (int) (sentNumber - receivedNumber),
                 sentBytes - receivedBytes,
                 marks.isEmpty() ? 0 : loop.nowMillis() - marks.getFirst().millis);
-    }
-
-    /** See {@link Report#HAVE}. */
-    void have(long safe, long taken) {
-        received(safe, taken); // A leader of an older version tells no more.
-
-        takenBytes = taken;
-        if (isFull && sentBytes - takenBytes <= WINDOW_BYTES / 2) {
-            isFull = false;
-            peer.full(-1);
-        }
-    }
-
-    void close() {
-        if (isFull) {
-            isFull = false;
-            peer.full(-1);
-        }
     }
 }

@@ -78,13 +78,8 @@ final class UnreachableQueue implements LeaderPort {
     }
 
     @Override
-    public void awaitCapacity(Loop from, Runnable then) {
+    public void requestCredit(Loop from, Runnable then) {
         from.send(from, Runnable::run, then);
-    }
-
-    @Override
-    public boolean isThrottled() {
-        return false;
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -179,13 +178,13 @@ final class InSyncPolicy {
         return count;
     }
 
-    /** Why publishers must wait: a follower that confirms wait for is full. */
-    @Nullable HomeCongestion congestion() {
+    /** The disk alarm of a follower that confirms wait for, or empty. */
+    String alarm() {
         for (FollowerSession follower : leadership.sessions()) {
             if (follower.isAwaited() && follower.lane().isFull()) {
-                return new HomeCongestion(Congestion.DISK.reason() + " on node " + shared.nameOf(follower.node()));
+                return Congestion.DISK.reason() + " on node " + shared.nameOf(follower.node());
             }
         }
-        return null;
+        return "";
     }
 }

@@ -4,7 +4,6 @@ import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.log.ReplicaLog;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +32,7 @@ final class Leadership {
     /** The last version of the set that may have removed a replica from those in sync, or from the candidates. */
     private long removalVersion;
 
-    private volatile @Nullable HomeCongestion congestion;
+    private volatile String alarm = "";
     private boolean isReviewDue;
     private boolean hasEnded;
 
@@ -107,9 +106,9 @@ final class Leadership {
         all.handOver.review(current);
         all.inSync.review(current);
         serving.review(current);
-        HomeCongestion before = congestion;
-        congestion = all.inSync.congestion();
-        if (!Objects.equals(before, congestion)) {
+        String before = alarm;
+        alarm = all.inSync.alarm();
+        if (!before.equals(alarm)) {
             shared.node.backpressure().alarmChanges().fire();
         }
         all.safety.advance();
@@ -219,8 +218,8 @@ final class Leadership {
     }
 
     /** Any thread. */
-    @Nullable HomeCongestion congestion() {
-        return congestion;
+    String alarm() {
+        return alarm;
     }
 
     /** Any thread. */

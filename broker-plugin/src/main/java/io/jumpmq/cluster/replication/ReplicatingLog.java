@@ -4,7 +4,6 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.ReplicaLog;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.Inventory;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -211,7 +210,7 @@ final class ReplicatingLog implements MessageLog {
     }
 
     @Override
-    public boolean isThrottled() {
+    public boolean hasLaggingFollower() {
         for (FollowerSession follower : leadership.sessions()) {
             if (follower.isAwaited() && follower.isBacklogged()) {
                 return true;
@@ -221,7 +220,7 @@ final class ReplicatingLog implements MessageLog {
     }
 
     @Override
-    public @Nullable HomeCongestion congestion() {
-        return leadership.congestion();
+    public String alarm() {
+        return leadership.alarm();
     }
 }

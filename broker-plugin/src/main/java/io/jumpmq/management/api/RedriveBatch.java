@@ -4,10 +4,8 @@ import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Browsed;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueLeader;
-import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.redrive.ReturnRoute;
 import io.jumpmq.broker.redrive.Transfer;
@@ -139,8 +137,7 @@ final class RedriveBatch {
         if (health.isDown(target)) {
             return "queue '" + target.name() + "' is down";
         }
-        String alarm = HomeCongestion.alarmFor(
-                new QueuePort[] {target.port()}, node.broker().backpressure().congestion());
+        String alarm = node.broker().backpressure().alarmFor(target.port());
         return alarm.isEmpty() ? null : "a resource alarm blocks queue '" + target.name() + "': " + alarm;
     }
 

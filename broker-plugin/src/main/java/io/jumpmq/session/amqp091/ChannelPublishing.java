@@ -10,7 +10,6 @@ import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.Publication;
@@ -21,7 +20,7 @@ import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
-import io.jumpmq.session.PublisherFlow;
+import io.jumpmq.session.PublishGate;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ReplyCode;
@@ -83,7 +82,7 @@ final class ChannelPublishing {
 
     /** The arguments of basic.publish; {@link #publish} follows when the content is there. */
     void onPublish(ByteBuf in, int index, int length) {
-        connection.flow().beginPublish();
+        connection.gate().beginPublish();
         arguments.read(in, index, length);
     }
 
@@ -98,29 +97,65 @@ final class ChannelPublishing {
         if (arguments.isImmediate()) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "immediate=true");
         }
-        publish(to, message, publisher.route(to.exchange, message));
+        QueuePort[] queues = publisher.route(to.exchange, message);
+        if (connection.gate().blocks(queues)) {
+            connection.gate().park(new ParkedMessage(to, message, queues), 0);
+        } else {
+            publish(to, message, queues);
+        }
     }
 
-    /** An alarm has ended. The route found before it still holds unless the catalog has changed. */
-    private void publishParked(Target before, Message message, QueuePort[] queues) {
-        if (channel.isOpen()) {
+    /** A message that arrived during an alarm. Nothing is decoded behind it, so its arguments stay valid. */
+    private final class ParkedMessage implements PublishGate.Parked {
+        private final Message message;
+        private Target to;
+        private QueuePort[] queues;
+        private boolean isBlocked;
+
+        ParkedMessage(Target to, Message message, QueuePort[] queues) {
+            this.to = to;
+            this.message = message;
+            this.queues = queues;
+        }
+
+        @Override
+        public int footprint() {
+            return message.footprint();
+        }
+
+        @Override
+        public QueuePort[] queues() {
+            return queues;
+        }
+
+        @Override
+        public boolean tryPublish() {
+            isBlocked = connection.gate().isAlarmFor(queues);
+            if (!isBlocked && channel.isOpen()) {
+                channel.<ParkedMessage>guarded(ParkedMessage::publishByCurrentRoute)
+                        .receive(this);
+            }
+            return !isBlocked;
+        }
+
+        private void publishByCurrentRoute() {
             connection.during(Method.BasicPublish.ID);
-            Target to = target();
-            publish(to, message, to.version == before.version ? queues : publisher.reroute(to.exchange, message));
+            if (to.version != connection.routingVersion()) {
+                to = target();
+                queues = publisher.reroute(to.exchange, message);
+                isBlocked = connection.gate().isAlarmFor(queues);
+            }
+            if (!isBlocked) {
+                publish(to, message, queues);
+            }
         }
     }
 
     private void publish(Target to, Message message, QueuePort[] queues) {
-        PublisherFlow flow = connection.flow();
-        if (!flow.alarmFor(queues).isEmpty()) {
-            Receiver<Message> retry = channel.guarded(parked -> publishParked(to, parked, queues));
-            flow.park(message, queues, () -> retry.receive(message));
-            return;
-        }
         boolean mandatory = arguments.isMandatory();
         ChannelMode mode = channel.mode();
         counters.published(mode instanceof ConfirmMode, message.body().length);
-        flow.publishing(message, queues);
+        connection.gate().spend(message, queues);
         if (connection.vhost().isTraced()) {
             connection.firehose(channel.number()).published(message, Publisher.names(queues));
         }
@@ -232,6 +267,7 @@ final class ChannelPublishing {
     /** Sends a direct reply, and goes on. A mandatory one is returned first if its requester is gone. */
     private void reply(ExchangeRecord exchange, Message message, boolean mandatory, Runnable then) {
         ReplyAddresses addresses = replies.addresses();
+        connection.gate().spend(message, addresses);
         if (!mandatory) {
             ReplyAddresses.count(counters, exchange, addresses.isOpen(message.routingKeyText()), false);
             addresses.deliver(channel.loop(), message);

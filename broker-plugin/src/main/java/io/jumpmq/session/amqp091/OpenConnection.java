@@ -186,6 +186,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
 
     @Override
     public void release(Runnable then) {
+        gate().stop();
         admission().leave(awaiting(0, outcome -> then.run()));
     }
 
@@ -202,7 +203,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
                 tuning.channelMax(),
                 machine.heartbeatSeconds(),
                 machine.connectedAtMillis(),
-                flow().state(),
+                gate().state(),
                 socket,
                 channels.values().stream().map(ChannelMachine::describe).toList());
     }

@@ -15,8 +15,6 @@ public final class Amqp10 implements Protocol {
     /** The protocol itself, behind SASL. */
     public static final long HEADER = 0x414d515000010000L;
 
-    private final AlarmWatch alarms = new AlarmWatch();
-
     @Override
     public String name() {
         return "AMQP 1.0";
@@ -40,7 +38,7 @@ public final class Amqp10 implements Protocol {
 
     @Override
     public Connection open(long header, ConnectionContext context) {
-        ConnectionMachine connection = new ConnectionMachine(context, alarms);
+        ConnectionMachine connection = new ConnectionMachine(context);
         connection.begin(header);
         return connection;
     }

@@ -11,15 +11,9 @@ import io.netty.buffer.ByteBuf;
  * its sessions and links. What it expects and knows is its state: a {@link Handshake}, an {@link OpenConnection}, ended.
  */
 final class ConnectionMachine extends PacedConnection<ConnectionState> {
-    private final AlarmWatch alarms;
 
-    ConnectionMachine(ConnectionContext context, AlarmWatch alarms) {
+    ConnectionMachine(ConnectionContext context) {
         super(context, new ConnectionState.Ended());
-        this.alarms = alarms;
-    }
-
-    AlarmWatch alarms() {
-        return alarms;
     }
 
     /** Offers a login, or to begin with one. */

@@ -209,16 +209,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     private void settle(Unsettled unsettled, Settlement how) {
-        AlarmGate gate = session.connection().gate();
-        if (!how.isFinal() || !record.durable() || !gate.hasParkedSince(unsettled.parkedBefore)) {
-            session.settle(record, queue, unsettled.delivery, how);
-            return;
-        }
-        queue.settle(loop, Settlement.DEFER, unsettled.delivery);
-        gate.hold(arePublished -> {
-            session.settle(record, queue, unsettled.delivery, arePublished ? how : Settlement.RELEASE);
-            session.settled();
-        });
+        session.settle(record, queue, unsettled.delivery, how, unsettled.parkedBefore);
     }
 
     /** A quorum queue keeps what a client notes on a message that it gives back, for the next one or for its dead letter. */
@@ -354,7 +345,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             out.setContext(new Unsettled(
                     delivery.keptFor(queue),
                     loop.nowMillis(),
-                    session.connection().gate().parkedSoFar()));
+                    session.connection().ackBarrier().parkedSoFar()));
             link.advance();
         }
         wrote(message.footprint());

@@ -62,7 +62,6 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     private final Mechanism mechanism;
     private final Open open;
     private final Engine engine;
-    private final AlarmGate gate;
     private final int maxFrameBytes;
 
     /** By the channel that the client has given them. */
@@ -93,7 +92,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         long clientMillis =
                 open.getIdleTimeOut() == null ? 0 : open.getIdleTimeOut().longValue();
         machine.agree(2L * idleMillis, clientMillis);
-        this.gate = new AlarmGate(this);
+
         begin();
     }
 
@@ -105,7 +104,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         connection.setProperties(serverProperties(context()));
         connection.open();
         flush();
-        gate.start();
+        gate().watchAlarms(this::adjustWindows);
     }
 
     /** The cluster's, which clients compare with where the management node says that queues are. */
@@ -147,14 +146,14 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         channel = newChannel;
         payload = newPayload;
         if (body instanceof Close) {
-            gate.afterParked(
-                    () -> onClose(body)); // The answer tells the client that its settled messages have arrived.
+            gate().afterParked(
+                            () -> onClose(body)); // The answer tells the client that its settled messages have arrived.
         } else if (body instanceof Begin begin) {
             requireMayBegin(begin);
             engine.receive(channel, body);
             onEvents();
-            engine.answerBegin(gate.isClosed() ? 0 : SessionFlow.UNLIMITED);
-            narrowed |= gate.isClosed();
+            engine.answerBegin(gate().isClosed() ? 0 : SessionFlow.UNLIMITED);
+            narrowed |= gate().isClosed();
         } else if (!(body instanceof Open)) {
             takeForSession(body);
         } else {
@@ -344,7 +343,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     }
 
     private void flush() {
-        boolean closed = gate.isClosed();
+        boolean closed = gate().isClosed();
         boolean adjusts = closed || narrowed;
         narrowed = closed;
         if (adjusts) {
@@ -390,7 +389,12 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
 
     @Override
     public void release(Runnable then) {
-        gate.stop();
+        int discarded = gate().stop();
+        if (discarded > 0) {
+            context()
+                    .listener()
+                    .failed("closed during a resource alarm; messages discarded without being accepted: " + discarded);
+        }
         List<SessionMachine> left = sessions();
         Countdown closed = new Countdown(left.size() + 1, () -> releaseConnection(then));
         left.forEach(session -> session.close(closed));
@@ -416,8 +420,12 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     @Override
     public void onTick(long nowMillis) {
         machine.guard(() -> sessions().forEach(session -> session.onTick(nowMillis)));
-        if (narrowed) {
-            gate.update(); // The watch misses an alarm that begins and ends between two of its polls.
+    }
+
+    /** Sessions shut their incoming windows while the gate is closed, also before an idle client publishes. */
+    private void adjustWindows() {
+        if (narrowed || gate().isClosed()) {
+            flushLater();
         }
     }
 
@@ -427,10 +435,6 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
             accepted.run();
             sessions().forEach(SessionMachine::recheckPermissions);
         });
-    }
-
-    AlarmGate gate() {
-        return gate;
     }
 
     @Override
@@ -484,7 +488,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     }
 
     private boolean isBlocked() {
-        return gate.isClosed()
+        return gate().isClosed()
                 && sessions().stream()
                         .anyMatch(
                                 session -> !session.links(PublishingLink.class).isEmpty());
@@ -503,7 +507,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
                 MAX_SESSIONS,
                 machine.heartbeatSeconds(),
                 machine.connectedAtMillis(),
-                isBlocked() ? ConnectionInfo.State.BLOCKED : flow().state(),
+                isBlocked() ? ConnectionInfo.State.BLOCKED : gate().state(),
                 socket,
                 sessions().stream().map(SessionMachine::describe).toList());
     }

@@ -17,6 +17,7 @@ import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
+import io.jumpmq.session.PublishGate;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -38,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A link over which a client publishes: to one exchange, or where each message says. */
 final class PublishingLink implements LinkMachine {
+    /** A connection is read during an alarm until it has parked this much. */
+    static final long MAX_PARKED_BYTES = 16 << 20;
+
     /** How many messages a client may send before it has to hear of more credit; it hears of it at half. */
     static final int MAX_CREDIT = 2000;
 
@@ -61,7 +65,7 @@ final class PublishingLink implements LinkMachine {
     private final VirtualHost vhost;
     private final Publisher publisher;
     private final Assembly assembly;
-    private final AlarmGate gate;
+    private final PublishGate gate;
     private int unconfirmed;
     private boolean closed;
 
@@ -191,7 +195,7 @@ final class PublishingLink implements LinkMachine {
         requireTopics(where, message);
         QueuePort[] queues = publisher.route(where.exchange, message);
         if (gate.blocks(queues)) {
-            gate.park(new ParkedMessage(delivery, message, where, queues));
+            gate.park(new ParkedMessage(delivery, message, where, queues), MAX_PARKED_BYTES);
         } else {
             send(delivery, message, where, queues);
         }
@@ -213,7 +217,7 @@ final class PublishingLink implements LinkMachine {
     }
 
     /** A message that arrived during an alarm. It is published afterwards even if the client has detached the link by then. */
-    private final class ParkedMessage implements AlarmGate.Parked {
+    private final class ParkedMessage implements PublishGate.Parked {
         private final Delivery delivery;
         private final Message message;
         private Destination where;
@@ -229,6 +233,11 @@ final class PublishingLink implements LinkMachine {
         @Override
         public int footprint() {
             return message.footprint();
+        }
+
+        @Override
+        public QueuePort[] queues() {
+            return queues;
         }
 
         @Override
@@ -253,7 +262,7 @@ final class PublishingLink implements LinkMachine {
     private void send(Delivery delivery, Message message, Destination where, QueuePort[] queues) {
         boolean settled = delivery.remotelySettled();
         counters.published(!settled, message.body().length);
-        session.connection().flow().publishing(message, queues);
+        gate.spend(message, queues);
         if (vhost.isTraced()) {
             session.connection().firehose(session.number()).published(message, Publisher.names(queues));
         }
@@ -321,6 +330,7 @@ final class PublishingLink implements LinkMachine {
     /** Sends a direct reply, which is accepted if its requester is still there, on whichever node. */
     private void reply(Delivery delivery, ExchangeRecord exchange, Message message) {
         ReplyAddresses replies = session.connection().context().broker().replies();
+        gate.spend(message, replies);
         replies.deliver(session.loop(), message, session.<Boolean>guarded(this, reached -> {
             ReplyAddresses.count(counters, exchange, reached, !delivery.remotelySettled());
             settle(delivery, reached ? Accepted.getInstance() : Released.getInstance());

@@ -277,7 +277,7 @@ final class SessionMachine {
     }
 
     /**
-     * How many transfers the client may send while its connection's {@link AlarmGate} is closed. A message that has begun is
+     * How many transfers the client may send while its connection's gate is closed. A message that has begun is
      * completed, frame by frame, because half of it would keep a memory alarm up. A session that only manages is not limited.
      */
     int windowDuringAlarm() {
@@ -336,11 +336,16 @@ final class SessionMachine {
     }
 
     /** Settles a delivery with others that are settled in this turn. */
-    void settle(QueueRecord record, QueuePort queue, io.jumpmq.broker.queue.port.Delivery delivery, Settlement how) {
+    void settle(
+            QueueRecord record,
+            QueuePort queue,
+            io.jumpmq.broker.queue.port.Delivery delivery,
+            Settlement how,
+            long parkedBefore) {
         if (how == Settlement.ACK) {
             counters.acknowledged(record.settings().quorum());
         }
-        if (!connection.ackBarrier().defers(record, queue, how, delivery)) {
+        if (!connection.ackBarrier().defers(record, queue, how, delivery, parkedBefore)) {
             returns.settle(loop(), queue, how, delivery);
         }
     }

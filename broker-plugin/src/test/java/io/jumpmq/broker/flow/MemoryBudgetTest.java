@@ -32,15 +32,6 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void queuesAreThrottledTheSoonerTheMoreAllHold() {
-        assertEquals(4 * MIB, large.throttleBytes());
-        large.add(3 * MIB);
-        assertEquals(MIB, large.throttleBytes());
-        large.add(1000 * MIB);
-        assertEquals(64 << 10, large.throttleBytes());
-    }
-
-    @Test
     void aRefusedReservationIsWokenOnceWhenItFits() {
         MemoryBudget budget = new MemoryBudget(40 * MIB, 8 * MIB, () -> {});
         AtomicInteger wakes = new AtomicInteger();

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** What an origin confirms, resends and claims, against successive leaders on its own node. */
@@ -85,15 +86,18 @@ class OriginFailoverTest {
     }
 
     @Test
-    void publishersWaitWhileTheWindowIsFull() {
+    void creditWaitsForTheAnswersToEarlierPublishes() {
+        AtomicInteger grants = new AtomicInteger();
         test.withholdSafety(true);
-        publish("x".repeat(6_000));
-        assertThat(port.congestion()).isNull();
-        publish("x".repeat(6_000));
-        assertThat(port.congestion()).isNotNull();
+        publish("m");
+        test.node.loops().forEach(loop -> loop.run(() -> port.requestCredit(loop, grants::incrementAndGet)));
+        test.node.settle();
+        assertThat(grants)
+                .as("those of the other loops")
+                .hasValue(test.node.loops().size() - 1);
 
         test.withholdSafety(false);
-        assertThat(port.congestion()).isNull();
+        assertThat(grants).hasValue(test.node.loops().size());
     }
 
     @Test

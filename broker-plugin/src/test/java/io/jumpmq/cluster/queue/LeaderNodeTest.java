@@ -6,7 +6,6 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.Links;
@@ -34,7 +33,7 @@ class LeaderNodeTest {
             new RecordingLinks(),
             node.loops(),
             node.broker().counters().drops(),
-            node.broker().backpressure()::forwarding);
+            node.broker().backpressure());
     private final RemoteQueue queue;
 
     LeaderNodeTest() throws IOException {
@@ -99,19 +98,16 @@ class LeaderNodeTest {
         lanes.get(0).received(alarm);
 
         lanes.get(1).closed("lost");
-        assertThat(queue.congestion()).isEqualTo(new HomeCongestion("low on disk"));
+        assertThat(queue.alarm()).isEqualTo("low on disk");
         lanes.get(0).closed("lost");
-        assertThat(queue.congestion()).isNull();
+        assertThat(queue.alarm()).isEmpty();
     }
 
     @Test
-    void aQueueIsThrottledWhileAnyLaneSaysSo() {
+    void theThrottleReportOfAnOlderLeaderIsSkipped() {
         node.settle();
-        lanes.forEach(lane -> lane.received(batch(Report.THROTTLE).writeBoolean(true)));
-
-        lanes.get(1).closed("lost");
-        assertThat(queue.isThrottled()).isTrue();
-        lanes.get(0).closed("lost");
-        assertThat(queue.isThrottled()).isFalse();
+        ByteBuf report = batch(Report.THROTTLE).writeBoolean(true).retain();
+        lanes.get(0).received(report);
+        assertThat(report.readableBytes()).isZero();
     }
 }

@@ -42,6 +42,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -180,6 +181,12 @@ final class ReplicaUnderTest {
     /** Null unless the queue runs here. */
     QueueLeader running() {
         return context.queues().localQueue(queue.id());
+    }
+
+    CompletableFuture<?> requestCredit() {
+        CompletableFuture<Boolean> grant = new CompletableFuture<>();
+        run(() -> running().requestCredit(shared.loop, () -> grant.complete(true)));
+        return grant;
     }
 
     void publish(String... bodies) {

@@ -145,10 +145,11 @@ class SafetyTest extends ThreeReplicas {
     void publishersPauseWhileAFollowerInSyncIsHalfAWindowBehind() {
         c.store.holdFlushes(true);
         a.publish("x".repeat(7_000));
-        assertThat(a.running().isThrottled()).isFalse();
+        assertThat(a.requestCredit()).isDone();
 
         a.publish("x".repeat(2_000));
-        assertThat(a.running().isThrottled()).isTrue();
+        var grant = a.requestCredit();
+        assertThat(grant).isNotDone();
     }
 
     /** The catalog refuses an addition by a leader that it has as down. */

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
-import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.value.FieldTable;
@@ -16,14 +14,16 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Publishers into a throttled queue pause, and no others. */
+/** A queue that is behind delays the credit of its own publishers only. */
 class FlowControlTest {
     private static final int BODY_BYTES = 100_000;
     private static final int PREFETCH = 20;
+
+    /** More messages than fit into a credit window. */
+    private static final int WINDOW = 12;
 
     private final SteppedBroker broker = new SteppedBroker();
     private final SteppedClient publisher = broker.connect(ConnectionSettings.DEFAULT);
@@ -45,8 +45,8 @@ class FlowControlTest {
     void nobodyIsThrottledWhileNobodyConsumes() {
         publish(200);
         broker.advance(10);
-        publish(2);
-        assertThat(publisher.pauseMillis()).isZero();
+        publish(WINDOW);
+        assertThat(publisher.isPaused()).isFalse();
     }
 
     @Test
@@ -57,7 +57,7 @@ class FlowControlTest {
         acknowledge(PREFETCH);
         broker.advance(10);
         publish(2);
-        assertThat(publisher.pauseMillis()).isZero();
+        assertThat(publisher.isPaused()).isFalse();
     }
 
     @Test
@@ -67,15 +67,15 @@ class FlowControlTest {
         broker.advance(10);
         acknowledge(PREFETCH);
         broker.advance(10);
-        publish(2);
-        assertThat(publisher.pauseMillis()).isPositive();
+        publish(WINDOW);
+        assertThat(publisher.isPaused()).isTrue();
         assertThat(state(publisher)).isEqualTo(ConnectionInfo.State.FLOW);
         assertThat(state(consumer)).isEqualTo(ConnectionInfo.State.RUNNING);
 
         broker.advance(1_000);
         acknowledge(PREFETCH + 1); // One in all this time: that consumer takes its time with each.
-        publish(2);
-        assertThat(publisher.pauseMillis()).isZero();
+        publish(WINDOW);
+        assertThat(publisher.isPaused()).isFalse();
         assertThat(state(publisher)).isEqualTo(ConnectionInfo.State.RUNNING);
     }
 
@@ -84,8 +84,8 @@ class FlowControlTest {
         publish(200);
         consume();
         broker.advance(30); // Less than a message for each millisecond, but 2 MB in all.
-        publish(2);
-        assertThat(publisher.pauseMillis()).isPositive();
+        publish(WINDOW);
+        assertThat(publisher.isPaused()).isTrue();
     }
 
     @Test
@@ -93,31 +93,68 @@ class FlowControlTest {
         publish(200);
         consume();
         broker.advance(10);
-        publish(2);
-        publisher.pauseMillis();
+        publish(WINDOW);
+
         broker.advance(100);
-        publish(1);
-        publisher.pauseMillis();
-        publish(1);
-        assertThat(publisher.pauseMillis()).isPositive();
+        publish(WINDOW);
+        assertThat(publisher.isPaused()).isTrue();
     }
 
     @Test
-    void aQueueIsThrottledWhileItsLoopIsFarBehind() {
-        QueueRecord queue = broker.broker().catalog().vhost("/").queue("q");
-        Loop loop = broker.broker().queues().loopOf(queue);
-        IntStream.range(0, 16_384).forEach(number -> loop.submit(ignored -> {}, number));
-        assertThat(queue.port().isThrottled()).isFalse();
-        loop.submit(ignored -> {}, "one more");
-        assertThat(queue.port().isThrottled()).isTrue();
+    void aPublisherResumesAsSoonAsTheConsumersHaveCaughtUp() {
+        fallBehind();
+        for (int tag = PREFETCH; tag <= 200; tag += PREFETCH) {
+            assertThat(publisher.isPaused()).isTrue();
+            acknowledge(tag);
+        }
+        assertThat(publisher.isPaused()).isFalse();
+    }
+
+    @Test
+    void aDeepQueueSlowsItsPublishersButDoesNotStopThem() {
+        fallBehind();
+        broker.advance(16);
+        assertThat(publisher.isPaused()).isFalse();
+    }
+
+    @Test
+    void aQueueThatIsBehindDoesNotDelayThePublishersOfAnother() {
+        fallBehind();
+        tell(
+                consumer,
+                out -> FrameWriter.method(
+                        out, 1, new Method.QueueDeclare("other", false, false, false, false, false, FieldTable.EMPTY)));
+        publish(consumer, "other", 100);
+        assertThat(state(consumer)).isEqualTo(ConnectionInfo.State.RUNNING);
+        assertThat(publisher.isPaused()).isTrue();
+    }
+
+    @Test
+    void anAlarmLetsAConnectionWithoutCreditAcknowledge() {
+        fallBehind();
+        broker.broker().memory().limit(0);
         broker.settle();
-        assertThat(queue.port().isThrottled()).isFalse();
+        assertThat(publisher.isPaused()).isFalse();
+        publish(1);
+        assertThat(state(publisher)).isEqualTo(ConnectionInfo.State.BLOCKED);
+    }
+
+    private void fallBehind() {
+        publish(200);
+        consume();
+        broker.advance(10);
+        publish(WINDOW);
+        assertThat(publisher.isPaused()).isTrue();
     }
 
     private void publish(int count) {
+        publish(publisher, "q", count);
+    }
+
+    private static void publish(SteppedClient client, String queue, int count) {
         for (int i = 0; i < count; i++) {
-            tell(publisher, out -> {
-                FrameWriter.method(out, 1, new Method.BasicPublish("", "q", false, false));
+            tell(client, out -> {
+                FrameWriter.method(out, 1, new Method.BasicPublish("", queue, false, false));
                 FrameWriter.content(out, 1, new byte[] {0, 0}, new byte[BODY_BYTES], 131_072);
             });
         }

@@ -173,9 +173,8 @@ class HeldMemoryTest {
             assertThat(rounds++).as("rounds").isLessThan(1_000);
             for (int i = 0; i < left.length; i++) {
                 SteppedClient client = clients.get(i);
-                client.ask();
-                waited |= client.pauseMillis() > 0;
-                if (client.pauseMillis() == 0 && left[i] > 0) {
+                waited |= client.isPaused();
+                if (!client.isPaused() && left[i] > 0) {
                     body(client, 1, 1);
                     left[i]--;
                 }
@@ -196,9 +195,8 @@ class HeldMemoryTest {
         SteppedClient other = connect();
         announce(other, 1, 12 * FRAME_BYTES);
         body(other, 1, 4);
-        assertThat(other.pauseMillis()).isPositive();
+        assertThat(other.isPaused()).isTrue();
         for (int i = 0; i <= ConnectionMemory.PATIENCE_SECONDS; i++) {
-            other.ask();
             broker.advance(SECOND);
         }
         assertThat(closes(idle, Method.ConnectionClose.class)).isEqualTo(506);
@@ -206,8 +204,7 @@ class HeldMemoryTest {
                 .last()
                 .asString()
                 .contains("has made no progress for 3 s while other connections wait for memory");
-        other.ask();
-        assertThat(other.pauseMillis()).isZero();
+        assertThat(other.isPaused()).isFalse();
         body(other, 1, 8);
         assertThat(other.log()).noneMatch(line -> line.contains("RESOURCE_ERROR"));
         assertThat(memory.heldBytes()).isZero();
@@ -221,7 +218,7 @@ class HeldMemoryTest {
         body(large, 1, frames - 1);
         SteppedClient small = connect();
         publish(small, 100);
-        assertThat(small.pauseMillis()).isZero();
+        assertThat(small.isPaused()).isFalse();
         assertThat(small.log()).hasSize(1);
     }
 
@@ -236,8 +233,7 @@ class HeldMemoryTest {
         announce(waits, 1, 12 * FRAME_BYTES);
         body(waits, 1, 4);
         for (int i = 0; i < 10; i++) {
-            waits.ask();
-            if (waits.pauseMillis() > 0) {
+            if (waits.isPaused()) {
                 broker.advance(200);
             }
         }

@@ -9,7 +9,6 @@ import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.session.ConnectionSettings;
-import io.jumpmq.session.PublisherFlow;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import io.netty.buffer.ByteBuf;
@@ -21,6 +20,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Publishers wait for the nodes that have the queues which they publish to, and for no others. */
 class HomeCongestionTest {
@@ -73,7 +74,7 @@ class HomeCongestionTest {
     /** Publishes as long as its socket is read. Returns how much. */
     private static int publishMany(SteppedClient client, String queue) {
         int count = 0;
-        while (count < MANY && client.pauseMillis() == 0) {
+        while (count < MANY && !client.isPaused()) {
             publish(client, queue);
             count++;
         }
@@ -105,11 +106,9 @@ class HomeCongestionTest {
         assertThat(told(toFar)).isEmpty();
         assertThat(publishMany(toNear, "near")).isEqualTo(MANY);
         nodes.near.advance(100);
-        toFar.ask();
-        assertThat(toFar.pauseMillis()).isPositive();
+        assertThat(toFar.isPaused()).isTrue();
         nodes.goOn();
-        toFar.ask();
-        assertThat(toFar.pauseMillis()).isZero();
+        assertThat(toFar.isPaused()).isFalse();
         assertThat(publishMany(toFar, "far")).isEqualTo(MANY);
     }
 
@@ -118,7 +117,7 @@ class HomeCongestionTest {
         nodes.stall();
         publishMany(toFar, "far");
         int count = 0;
-        for (; count < MANY && toNear.pauseMillis() == 0; count++) {
+        for (; count < MANY && !toNear.isPaused(); count++) {
             publish(toNear, "far", 1_000);
         }
         assertThat(count).isBetween(50, 65);
@@ -129,10 +128,10 @@ class HomeCongestionTest {
     void nobodyWaitsForANodeThatHasHisQueueNoMore() {
         raiseFarAlarm();
         publish(toFar, "far");
-        assertThat(toFar.pauseMillis()).isPositive();
+        assertThat(toFar.isPaused()).isTrue();
         nodes.delete("far", nodes.near);
-        toFar.ask();
-        assertThat(toFar.pauseMillis()).isZero();
+        nodes.near.settle();
+        assertThat(toFar.isPaused()).isFalse();
     }
 
     @Test
@@ -153,16 +152,13 @@ class HomeCongestionTest {
         raiseFarAlarm();
         publish(toFar, "far");
         publish(toNear, "near");
-        toFar.ask();
-        toNear.ask();
         assertThat(told(toFar)).containsExactly("ConnectionBlocked[reason=low on memory on node n2]");
-        assertThat(toFar.pauseMillis()).isPositive();
-        assertThat(toNear.pauseMillis()).isZero();
+        assertThat(toFar.isPaused()).isTrue();
+        assertThat(toNear.isPaused()).isFalse();
         nodes.far.broker().memory().limit(Long.MAX_VALUE);
         nodes.near.advance(100);
-        toFar.ask();
         assertThat(told(toFar)).containsExactly("ConnectionUnblocked[]");
-        assertThat(toFar.pauseMillis()).isZero();
+        assertThat(toFar.isPaused()).isFalse();
         assertThat(told(toNear)).isEmpty();
     }
 
@@ -170,11 +166,9 @@ class HomeCongestionTest {
     void anAlarmEndsWithTheLinkThatToldOfIt() {
         raiseFarAlarm();
         publish(toFar, "far");
-        toFar.ask();
-        assertThat(toFar.pauseMillis()).isPositive();
+        assertThat(toFar.isPaused()).isTrue();
         nodes.cut();
-        toFar.ask();
-        assertThat(toFar.pauseMillis()).isZero();
+        assertThat(toFar.isPaused()).isFalse();
     }
 
     /** Has a fast consumer drain a long queue. Returns it. */
@@ -194,8 +188,7 @@ class HomeCongestionTest {
         nodes.near.advance(10);
         tell(consumer, out -> FrameWriter.method(out, 1, new Method.BasicAck(20, true)));
         nodes.near.advance(10);
-        publish(toFar, "far");
-        publish(toFar, "far");
+        publishMany(toFar, "far");
         return consumer;
     }
 
@@ -205,33 +198,24 @@ class HomeCongestionTest {
         TwoNodes others = new TwoNodes();
         others.far.broker().memory().limit(0);
         others.near.advance(1_000);
-        List<String> alarms = new ArrayList<>();
-        ConnectionMachine machine = (ConnectionMachine) toFar.machine();
-        PublisherFlow flow = new PublisherFlow(machine.context(), machine.memory(), alarms::add);
-
-        flow.park(
-                new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]),
-                Stream.of(nodes, others, nodes)
-                        .map(home -> home.near.vhost().requireQueue("far").port())
-                        .toArray(QueuePort[]::new),
-                () -> alarms.add("published"));
-
-        assertThat(flow.pauseMillis()).isEqualTo(PublisherFlow.CONGESTED_MILLIS);
-        assertThat(alarms).containsExactly("low on memory on node n2");
+        QueuePort[] queues = Stream.of(nodes, others, nodes)
+                .map(home -> home.near.vhost().requireQueue("far").port())
+                .toArray(QueuePort[]::new);
+        assertThat(nodes.near.broker().backpressure().alarmFor(queues)).isEqualTo("low on memory on node n2");
     }
 
     @Test
     void publishersPauseForConsumersThatDrainALongQueueElsewhere() {
         SteppedClient consumer = throttleFar();
         publish(toNear, "near");
-        assertThat(toFar.pauseMillis()).isBetween(1L, 10L);
-        assertThat(toNear.pauseMillis()).isZero();
+        assertThat(toFar.isPaused()).isTrue();
+        assertThat(toNear.isPaused()).isFalse();
         nodes.near.advance(1_000);
         tell(consumer, out -> FrameWriter.method(out, 1, new Method.BasicAck(21, true)));
         nodes.near.advance(100);
         publish(toFar, "far");
         publish(toFar, "far");
-        assertThat(toFar.pauseMillis()).isZero();
+        assertThat(toFar.isPaused()).isFalse();
     }
 
     @Test
@@ -239,8 +223,8 @@ class HomeCongestionTest {
         nodes.near.broker().memory().limit(0);
         publish(toFar, "far");
         publish(toNear, "near");
-        assertThat(toFar.pauseMillis()).isZero();
-        assertThat(toNear.pauseMillis()).isPositive();
+        assertThat(toFar.isPaused()).isFalse();
+        assertThat(toNear.isPaused()).isTrue();
         assertThat(told(toNear)).containsExactly("ConnectionBlocked[reason=low on memory]");
     }
 
@@ -249,8 +233,7 @@ class HomeCongestionTest {
         nodes.stall();
         publishMany(toFar, "far");
         nodes.cut();
-        toFar.ask();
-        assertThat(toFar.pauseMillis()).isZero();
+        assertThat(toFar.isPaused()).isFalse();
     }
 
     /** It may be its acknowledgements that end the alarm. */
@@ -260,11 +243,11 @@ class HomeCongestionTest {
         raiseFarAlarm();
         publish(open(), "far");
         publish(toFar, "near");
-        assertThat(toFar.pauseMillis()).isZero();
+        assertThat(toFar.isPaused()).isFalse();
         assertThat(told(toFar)).isEmpty();
 
         publish(toFar, "far");
-        assertThat(toFar.pauseMillis()).isPositive();
+        assertThat(toFar.isPaused()).isTrue();
     }
 
     @Test
@@ -272,11 +255,51 @@ class HomeCongestionTest {
         publish(toFar, "near");
         nodes.near.broker().memory().limit(0);
         publish(toFar, "far");
-        assertThat(toFar.pauseMillis()).isZero();
+        assertThat(toFar.isPaused()).isFalse();
         assertThat(nodes.queue("far").figures().ready()).isEqualTo(1);
 
         publish(toFar, "near");
         assertThat(told(toFar)).containsExactly("ConnectionBlocked[reason=low on memory]");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDelayedExchangeBypassesADestinationThatIsSilentOrHasAnAlarm(boolean isSilent) {
+        FieldTable direct = FieldTable.of(Map.of("x-delayed-type", "direct"));
+        tell(toNear, out -> {
+            FrameWriter.method(
+                    out,
+                    1,
+                    new Method.ExchangeDeclare(
+                            "later", "x-delayed-message", false, false, false, false, false, direct));
+            for (String queue : List.of("far", "near")) {
+                FrameWriter.method(out, 1, new Method.QueueBind(queue, "later", queue, false, FieldTable.EMPTY));
+            }
+        });
+        byte[] delayed = BasicFormat.INSTANCE
+                .header(MessageProperties.ofHeaders(FieldTable.of(Map.of("x-delay", 100))))
+                .encoded();
+        if (isSilent) {
+            nodes.stall();
+        } else {
+            raiseFarAlarm();
+        }
+        for (int i = 0; i < 200; i++) {
+            String key = i % 2 == 0 ? "far" : "near";
+            tell(toNear, out -> {
+                FrameWriter.method(out, 1, new Method.BasicPublish("later", key, false, false));
+                FrameWriter.content(out, 1, delayed, new byte[BODY_BYTES], 131_072);
+            });
+        }
+
+        nodes.near.advance(150);
+        nodes.near.advance(150);
+        assertThat(nodes.queue("near").figures().ready()).isEqualTo(100);
+        assertThat(nodes.queue("far").figures().ready()).isLessThan(10);
+
+        nodes.far.broker().memory().limit(Long.MAX_VALUE);
+        nodes.goOn();
+        assertThat(nodes.queue("far").figures().ready()).isEqualTo(100);
     }
 
     @Test
@@ -293,8 +316,7 @@ class HomeCongestionTest {
         assertThat(published).isBetween(10, 50);
 
         nodes.goOn();
-        toNear.ask();
-        assertThat(toNear.pauseMillis()).isZero();
+        assertThat(toNear.isPaused()).isFalse();
         assertThat(nodes.queue("far").figures().ready()).isEqualTo(published);
     }
 }

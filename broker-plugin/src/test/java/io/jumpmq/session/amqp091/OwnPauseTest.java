@@ -45,14 +45,14 @@ class OwnPauseTest {
         SteppedClient publisher = connect();
         raiseTheAlarm(publisher);
         tell(publisher, OwnPauseTest::publish);
-        assertThat(publisher.pauseMillis()).isPositive();
+        assertThat(publisher.isPaused()).isTrue();
         broker.advance(20 * HEARTBEAT_SECONDS * 1_000L);
         assertThat(publisher.isClosed()).isFalse();
 
         SteppedClient other = connect();
         tell(other, out -> FrameWriter.method(out, 1, new Method.QueuePurge("q", true)));
         broker.advance(HEARTBEAT_SECONDS * 1_000L);
-        assertThat(publisher.pauseMillis()).isZero();
+        assertThat(publisher.isPaused()).isFalse();
         assertThat(publisher.isClosed()).isFalse();
         broker.advance(3 * HEARTBEAT_SECONDS * 1_000L);
         assertThat(publisher.isClosed())
@@ -69,14 +69,14 @@ class OwnPauseTest {
                 client,
                 out -> FrameWriter.method(
                         out, 1, new Method.BasicConsume("q", "c", false, false, false, false, FieldTable.EMPTY)));
-        assertThat(client.pauseMillis()).isZero();
+        assertThat(client.isPaused()).isFalse();
         assertThat(client.unreadBytes()).isZero();
 
         tell(client, out -> {
             publish(out);
             FrameWriter.method(out, 1, new Method.QueuePurge("q", true));
         });
-        assertThat(client.pauseMillis()).isPositive();
+        assertThat(client.isPaused()).isTrue();
         assertThat(client.unreadBytes()).as("the message waits").isGreaterThan(BODY_BYTES);
     }
 

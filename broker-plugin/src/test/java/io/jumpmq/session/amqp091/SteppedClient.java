@@ -28,7 +28,7 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
     private final ByteBuf out = Unpooled.buffer();
     private final List<String> log = new ArrayList<>();
     private long discardedBytes;
-    private long pauseMillis;
+    private boolean isPaused;
     private boolean reads = true;
     private int maxBytes = Integer.MAX_VALUE;
     private boolean closing;
@@ -80,19 +80,13 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
         if (!closed) {
             broker.loop().run(() -> machine.onBytes(unread));
             unread.discardReadBytes();
-            broker.loop().run(() -> pauseMillis = machine.pauseMillis());
+            broker.loop().run(() -> isPaused = machine.isPaused());
         }
     }
 
     /** From now on, there is no memory to write more than this at a time. */
     void memoryFor(int bytes) {
         maxBytes = bytes;
-    }
-
-    /** As a socket that waits: asks whether it may be read. */
-    void ask() {
-        broker.loop().run(() -> pauseMillis = machine.pauseMillis());
-        broker.settle();
     }
 
     /** From now on, the client reads only when it is told to. */
@@ -131,9 +125,6 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
 
     void tick() {
         broker.loop().run(() -> machine.onTick(broker.nowMillis()));
-        if (pauseMillis > 0) {
-            broker.loop().run(() -> pauseMillis = machine.pauseMillis());
-        }
     }
 
     /** What was written and nobody has read yet. */
@@ -156,9 +147,9 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
         return unread.readableBytes();
     }
 
-    /** How long a socket would not be read after what arrived last. */
-    long pauseMillis() {
-        return pauseMillis;
+    /** Whether a socket would not be read now. */
+    boolean isPaused() {
+        return isPaused;
     }
 
     Connection machine() {

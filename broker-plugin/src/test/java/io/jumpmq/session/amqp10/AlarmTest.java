@@ -98,7 +98,7 @@ class AlarmTest {
         raiseAlarm();
         talk.publish(9, Conversation.message("first"));
         talk.publish(9, Conversation.message("second"));
-        assertThat(talk.client.pauseMillis()).isZero();
+        assertThat(talk.client.isPaused()).isFalse();
         talk.say(FrameClient.consumer(0, Conversation.QUEUE, false));
         talk.grant(0, 100);
         assertThat(talk.received()).hasSize(10);
@@ -176,7 +176,7 @@ class AlarmTest {
         talk.fill(0);
         raiseAlarm();
         byte[] message = Conversation.message("x".repeat(100_000));
-        int messages = (int) (AlarmGate.MAX_PARKED_BYTES / message.length) + 2;
+        int messages = (int) (PublishingLink.MAX_PARKED_BYTES / message.length) + 2;
         for (int i = 0; i < messages; i++) {
             talk.publish(9, message);
         }

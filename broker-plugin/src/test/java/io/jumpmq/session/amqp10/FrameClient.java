@@ -200,11 +200,11 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
         }
     }
 
-    /** As a socket that waits: asks whether it may be read. */
-    long pauseMillis() {
-        long[] millis = new long[1];
-        loop.run(() -> millis[0] = machine.pauseMillis());
-        return millis[0];
+    /** Whether a socket would not be read now. */
+    boolean isPaused() {
+        boolean[] isPaused = new boolean[1];
+        loop.run(() -> isPaused[0] = machine.isPaused());
+        return isPaused[0];
     }
 
     void hangUp() {

@@ -18,6 +18,11 @@ public interface ForwardOutput {
         /** Identifies the destination on every node, and after a restart. */
         long id();
 
+        /** Whether it alone has no credit. If so, a {@code MessageQueue.tick} follows. */
+        default boolean isStalled() {
+            return false;
+        }
+
         void send(Message message, Answer answer);
     }
 

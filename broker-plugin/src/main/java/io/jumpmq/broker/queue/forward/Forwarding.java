@@ -48,6 +48,10 @@ public final class Forwarding {
         Destination(Target target) {
             this.target = target;
         }
+
+        boolean takesRetry() {
+            return inFlight < window && !target.isStalled();
+        }
     }
 
     public final ForwardPaging paging;
@@ -96,7 +100,7 @@ public final class Forwarding {
         return paused.isEmpty() ? QueueEntry.NEVER : paused.element().retryAtMillis;
     }
 
-    /** @param isCounted whether the message is in the owner's total; if not, it is added only if it has to wait */
+    /** Forwards a message. One that is not yet counted joins the total of the owner only if it has to wait. */
     public void send(QueueEntry entry, boolean isCounted) {
         Route route = ForwardReceipts.remaining(entry, output.route(entry));
         if (!route.targets().equals(lastTargets)) {
@@ -110,10 +114,13 @@ public final class Forwarding {
     private void offer(ForwardedMessage message, Message copy, List<Target> targets) {
         for (Target target : targets) {
             Destination destination = destinations.computeIfAbsent(target, Destination::new);
-            if (destination.backlog.isEmpty()) {
-                transmit(message, copy, destination, true);
-            } else {
+            if (!destination.backlog.isEmpty()) {
                 defer(message, destination);
+            } else if (target.isStalled()) {
+                defer(message, destination);
+                retrying.add(destination);
+            } else {
+                transmit(message, copy, destination, true);
             }
         }
     }
@@ -195,7 +202,7 @@ public final class Forwarding {
     private boolean sendBacklog(Destination destination) {
         PriorityQueue<ForwardedMessage> backlog = destination.backlog;
         int before = backlog.size();
-        while (!backlog.isEmpty() && destination.inFlight < destination.window && output.hasCredit()) {
+        while (!backlog.isEmpty() && destination.takesRetry() && output.hasCredit()) {
             if (backlog.element().isGone) {
                 backlog.remove();
             } else if (backlog.element().entry == null) {

@@ -1,11 +1,9 @@
 package io.jumpmq.broker.queue.log;
 
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener.Loaded;
 import io.jumpmq.broker.queue.stored.Priorities;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Where one queue keeps messages outside its memory: persistent ones, and others when memory is short. Called
@@ -77,13 +75,13 @@ public interface MessageLog {
     /** Runs an action on the queue's loop once all earlier calls are safe. Never runs it after the leader was deposed. */
     void whenSafe(Runnable action);
 
-    /** Whether publishers must slow down because followers are behind. Any thread. */
-    default boolean isThrottled() {
+    /** Whether a follower that confirms wait for has much left to flush. */
+    default boolean hasLaggingFollower() {
         return false;
     }
 
-    /** Why a replica that confirms wait for can take no more; null if all can. Any thread. */
-    default @Nullable HomeCongestion congestion() {
-        return null;
+    /** The alarm of a follower that confirms wait for, or empty. Any thread. */
+    default String alarm() {
+        return "";
     }
 }

@@ -1,12 +1,10 @@
 package io.jumpmq.broker.queue.log;
 
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.port.HomeCongestion;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Priorities;
 import java.util.ArrayDeque;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Holds a queue's persistent messages back from its log for a moment, as long as its consumers are about as quick as the disk: what
@@ -222,12 +220,12 @@ public final class WriteBehindLog implements MessageLog {
     }
 
     @Override
-    public boolean isThrottled() {
-        return log.isThrottled();
+    public boolean hasLaggingFollower() {
+        return log.hasLaggingFollower();
     }
 
     @Override
-    public @Nullable HomeCongestion congestion() {
-        return log.congestion();
+    public String alarm() {
+        return log.alarm();
     }
 }

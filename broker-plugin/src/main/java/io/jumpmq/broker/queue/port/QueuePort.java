@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.port;
 
+import io.jumpmq.broker.flow.CreditSource;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * {@link QueueReply.Unreachable} when the queue cannot be reached, or could not be while the answer was awaited and nobody
  * can tell what it has done.
  */
-public interface QueuePort {
+public interface QueuePort extends CreditSource {
     /** How much may be on its way to a subscriber's socket, in bytes of {@link Message#footprint}. */
     int WINDOW_BYTES = 256 << 10;
 
@@ -36,22 +37,13 @@ public interface QueuePort {
     /** Takes a message, and answers with {@link Publication#answer}. */
     void publish(Loop from, Publication publication);
 
-    /** Flow control: whether publishers should pause so that its consumers or its loop catch up. Any thread; a moment old. */
-    boolean isThrottled();
-
-    /** Whether it runs on this node, whose own congestion its publishers wait for. */
+    /** Whether it runs on this node, whose alarms then block its publishers. */
     boolean isHere();
 
-    /** Why publishers have to wait for this queue, apart from the congestion of their own node; null: they need not. Any thread; a moment old. */
-    default @Nullable HomeCongestion congestion() {
-        return null;
+    /** The alarm of another node that blocks publishers to this queue, or empty. Any thread. */
+    default String alarm() {
+        return "";
     }
-
-    /**
-     * Answers once the queue can take more in spite of an earlier congestion: its nodes have no alarm, or it is empty. Also answers if it
-     * cannot be reached or gets another leader.
-     */
-    void awaitCapacity(Loop from, Runnable then);
 
     // Messages out.
 

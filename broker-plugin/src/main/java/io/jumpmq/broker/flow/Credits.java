@@ -1,0 +1,170 @@
+package io.jumpmq.broker.flow;
+
+import io.jumpmq.broker.loop.Loop;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * One loop's credit with each queue that it publishes to, in bytes of message footprint. Belongs to the loop.
+ *
+ * <p>The loop may send one window ahead of a queue's grants, and requests more after each quarter of it. Bytes beyond
+ * the window are an overdraft of the publisher's {@link CreditAccount}, which a later grant repays.
+ *
+ * <p>While more than {@value #MAX_WINDOWS} windows are outstanding in total, every message is an overdraft. So memory
+ * does not grow with the number of queues, and each publisher still waits only for the queues that it uses.
+ */
+public final class Credits {
+    private static final int MAX_WINDOWS = 4;
+
+    private final Loop loop;
+    private final Map<CreditSource, Credit> bySource = new LinkedHashMap<>();
+    private long totalOutstanding;
+    private long spentSinceSweep;
+    private boolean isSweepDue;
+
+    public Credits(Loop loop) {
+        this.loop = loop;
+    }
+
+    /** Spends credit for a sender that cannot wait. Returns false, and spends none, if the limit is outstanding. */
+    public boolean trySpend(CreditSource source, int bytes, long limitBytes) {
+        Credit credit = with(source);
+        if (credit.spent - credit.granted >= limitBytes) {
+            return false;
+        }
+        credit.spend(bytes);
+        return true;
+    }
+
+    /** Drops the reference to a deleted queue. Any thread. */
+    public void forget(CreditSource source) {
+        loop.submit(this::remove, source);
+    }
+
+    private void remove(CreditSource source) {
+        Credit credit = bySource.remove(source);
+        if (credit != null) {
+            credit.requested = credit.spent;
+            credit.grant(credit.spent);
+        }
+    }
+
+    Credit with(CreditSource source) {
+        Credit credit = bySource.get(source);
+        if (credit == null) {
+            credit = new Credit(source);
+            bySource.put(source, credit);
+        }
+        return credit;
+    }
+
+    /** Requests credit from all queues after the current call, also for less than a quarter of a window. */
+    void sweepLater() {
+        if (!isSweepDue) {
+            isSweepDue = true;
+            loop.send(loop, Credits::sweep, this);
+        }
+    }
+
+    private void sweep() {
+        isSweepDue = false;
+        spentSinceSweep = 0;
+        bySource.values().removeIf(credit -> credit.granted == credit.spent);
+        bySource.values().forEach(Credit::request);
+    }
+
+    /** Bytes that one account has sent beyond a window. */
+    static final class Overdraft {
+        final CreditAccount account;
+        final CreditSource source;
+        long bytes;
+
+        /** The offset of its last byte in all that the loop has sent to the source. */
+        private long end;
+
+        private Overdraft(CreditAccount account, CreditSource source) {
+            this.account = account;
+            this.source = source;
+        }
+    }
+
+    /** The credit with one queue. */
+    final class Credit {
+        private final CreditSource source;
+        private final ArrayDeque<Overdraft> overdrafts = new ArrayDeque<>(0);
+
+        // Offsets in all that was sent: granted <= requested <= spent.
+        private long granted;
+        private long requested;
+        private long spent;
+
+        private boolean isRequestDue;
+
+        private Credit(CreditSource source) {
+            this.source = source;
+        }
+
+        /** Returns whether the bytes fit into the window. */
+        boolean spend(int bytes) {
+            int window = source.creditWindow();
+            spent += bytes;
+            totalOutstanding += bytes;
+            spentSinceSweep += bytes;
+            if (spentSinceSweep > nominal(window) * MAX_WINDOWS / 2) {
+                sweepLater();
+            } else if (spent - requested >= nominal(window) / 4 && !isRequestDue) {
+                isRequestDue = true;
+                loop.send(loop, Credit::request, this);
+            }
+            return spent - granted <= usable(window);
+        }
+
+        /** Records the bytes that were just spent as an overdraft. */
+        Overdraft overdraw(CreditAccount account, int bytes) {
+            Overdraft last = overdrafts.peekLast();
+            if (last == null || last.account != account || last.end <= requested) {
+                last = new Overdraft(account, source);
+                overdrafts.add(last);
+            }
+            last.bytes += bytes;
+            last.end = spent;
+            return last;
+        }
+
+        /** Open requests cover one window at most, so a queue that delays grants slows many publishers as it does one. */
+        private void request() {
+            isRequestDue = false;
+            long upTo = Math.min(spent, granted + nominal(source.creditWindow()));
+            if (upTo > requested) {
+                requested = upTo;
+                source.requestCredit(loop, () -> grant(upTo));
+            }
+        }
+
+        private void grant(long upTo) {
+            if (upTo <= granted) {
+                return;
+            }
+            totalOutstanding -= upTo - granted;
+            granted = upTo;
+            int window = source.creditWindow();
+            while (!overdrafts.isEmpty() && overdrafts.element().end <= granted + usable(window)) {
+                Overdraft repaid = overdrafts.remove();
+                repaid.account.repay(repaid);
+            }
+            if (!overdrafts.isEmpty() || spent - requested >= nominal(window) / 4) {
+                request();
+            }
+        }
+    }
+
+    private long usable(int window) {
+        return totalOutstanding > MAX_WINDOWS * nominal(window) ? 0 : window;
+    }
+
+    /** The size by which requests are measured; it stays positive when an alarm closes the window. */
+    private static long nominal(int window) {
+        return Math.max(window, CreditSource.LOCAL_WINDOW_BYTES);
+    }
+}

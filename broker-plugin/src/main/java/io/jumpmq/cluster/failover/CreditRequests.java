@@ -1,0 +1,79 @@
+package io.jumpmq.cluster.failover;
+
+import io.jumpmq.broker.flow.CreditSource;
+import io.jumpmq.broker.loop.Loop;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One loop's open credit requests to a clustered queue. Each needs the leader's grant, and the answers to all earlier
+ * publishes, since the loop keeps those in memory.
+ */
+final class CreditRequests {
+    private static final class Request {
+        final long nextPublish;
+        final Runnable grant;
+        int unanswered;
+        boolean awaitsLeader;
+
+        Request(long nextPublish, int unanswered, Runnable grant) {
+            this.nextPublish = nextPublish;
+            this.unanswered = unanswered;
+            this.grant = grant;
+        }
+    }
+
+    private final Loop loop;
+    private final ArrayDeque<Request> open = new ArrayDeque<>(0);
+
+    CreditRequests(Loop loop) {
+        this.loop = loop;
+    }
+
+    /**
+     * @param leader null if the publishes wait for a leader
+     * @param unanswered how many publishes below the number {@code nextPublish} have no answer
+     */
+    void add(@Nullable CreditSource leader, long nextPublish, int unanswered, Runnable grant) {
+        Request request = new Request(nextPublish, unanswered, grant);
+        open.add(request);
+        if (leader != null) {
+            send(leader, request);
+        }
+        grantDue();
+    }
+
+    /** The publishes that waited have been sent to a leader. */
+    void resend(CreditSource leader) {
+        open.forEach(request -> send(leader, request));
+    }
+
+    private void send(CreditSource leader, Request request) {
+        request.awaitsLeader = true;
+        leader.requestCredit(loop, () -> {
+            request.awaitsLeader = false;
+            grantDue();
+        });
+    }
+
+    void answered(long publish) {
+        if (!open.isEmpty()) {
+            for (Request request : open) {
+                request.unanswered -= publish < request.nextPublish ? 1 : 0;
+            }
+            grantDue();
+        }
+    }
+
+    /** A former leader may never answer. */
+    void detached() {
+        open.forEach(request -> request.awaitsLeader = false);
+        grantDue();
+    }
+
+    private void grantDue() {
+        while (!open.isEmpty() && open.element().unanswered == 0 && !open.element().awaitsLeader) {
+            loop.send(loop, Runnable::run, open.remove().grant);
+        }
+    }
+}

@@ -1,0 +1,256 @@
+package io.jumpmq.session;
+
+import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.flow.CreditAccount;
+import io.jumpmq.broker.flow.CreditSource;
+import io.jumpmq.broker.flow.Signal;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.runtime.Backpressure;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stops a connection's publishing, in any protocol. Belongs to the connection's loop.
+ *
+ * <p>Without credit, the socket is not read until a queue grants more. During a resource alarm the socket is read for
+ * as long as possible, because the connection's acknowledgements may end the alarm. Its messages are parked here, and
+ * published in order afterwards.
+ */
+public final class PublishGate {
+    private static final long MAX_OVERDRAFT_BYTES = 64 << 10;
+
+    /** A connection shows the state {@code flow} for this long after it has waited for credit. */
+    private static final long FLOW_MILLIS = 1_000;
+
+    /** A complete message that waits for an alarm to end. */
+    public interface Parked {
+        int footprint();
+
+        QueuePort[] queues();
+
+        /** Returns false if an alarm still blocks the message. */
+        boolean tryPublish();
+    }
+
+    private final PacedConnection<?> connection;
+    private final ConnectionContext context;
+    private final AckBarrier barrier;
+    private final Consumer<String> onBlocked;
+    private final CreditAccount credit;
+    private final Signal.Watch alarmWatch;
+    private final Predicate<CreditSource> hasAlarm = this::hasAlarm;
+    private final ArrayDeque<Parked> parked = new ArrayDeque<>(0);
+    private final List<Runnable> afterParked = new ArrayList<>(0);
+    private @Nullable Runnable onAlarmChange;
+    private long parkedBytes;
+
+    /** This node's state at the last {@link #readAlarms}. */
+    private Congestion node = Congestion.NONE;
+
+    /** The alarm that blocks a message whatever its route is, or empty. */
+    private String generalAlarm = "";
+
+    /** A message has begun during the general alarm, and the rest of it stays unread. */
+    private boolean isMidMessage;
+
+    /** No further message may be parked. */
+    private boolean isFull;
+
+    private boolean isBlocked;
+    private long creditWaitMillis;
+
+    /** @param onBlocked receives the reason when an alarm blocks the connection, and an empty text when that ends */
+    PublishGate(PacedConnection<?> connection, AckBarrier barrier, Consumer<String> onBlocked) {
+        this.connection = connection;
+        this.context = connection.context();
+        this.barrier = barrier;
+        this.onBlocked = onBlocked;
+        Backpressure backpressure = context.broker().backpressure();
+        this.credit =
+                new CreditAccount(backpressure.credits(context.loop()), MAX_OVERDRAFT_BYTES, context.output()::resume);
+        this.alarmWatch = backpressure.alarmChanges().watch(context.loop(), () -> connection.isolate(this::retry));
+        readAlarms(); // The first message may be in the read that opened the connection.
+    }
+
+    /** Runs a listener whenever {@link #isClosed} may have changed, also while the connection is idle. */
+    public void watchAlarms(Runnable listener) {
+        onAlarmChange = listener;
+        alarmWatch.start();
+    }
+
+    /** The connection has ended. Discards the parked messages, none of which was confirmed, and returns their number. */
+    public int stop() {
+        int discarded = parked.size();
+        alarmWatch.stop();
+        parked.clear();
+        afterParked.clear();
+        countParked(-parkedBytes);
+        barrier.unparked(false);
+        return discarded;
+    }
+
+    // Credit.
+
+    /** Spends credit for a message that is published in the current call. */
+    public void spend(Message message, CreditSource... receivers) {
+        for (CreditSource receiver : receivers) {
+            credit.spend(receiver, message.footprint());
+        }
+    }
+
+    /** {@link CreditAccount#hold}. */
+    void hold(long bytes) {
+        credit.hold(bytes);
+    }
+
+    /** Whether the socket must not be read. If so, a call of {@link ConnectionOutput#resume} follows. */
+    boolean isPaused() {
+        reportBlocked();
+        return isWaiting() || awaitsCredit();
+    }
+
+    /** A queue with an alarm grants nothing. It blocks the next message to it, but not the acknowledgements before. */
+    private boolean awaitsCredit() {
+        if (!credit.isBlockedExcept(hasAlarm)) {
+            return false;
+        }
+        creditWaitMillis = context.loop().nowMillis();
+        alarmWatch.start();
+        return true;
+    }
+
+    // Alarms.
+
+    /** Called before each read is decoded, so that a message costs no look at the node's state. */
+    void readAlarms() {
+        node = context.broker().backpressure().congestion();
+        if (isSingleNode()) {
+            generalAlarm = node.reason();
+        } else {
+            generalAlarm = connection.memory().mayPark() ? "" : Congestion.MEMORY.reason();
+        }
+    }
+
+    private boolean isSingleNode() {
+        return !context.broker().queues().isClustered();
+    }
+
+    private boolean hasAlarm(CreditSource source) {
+        return source instanceof QueuePort queue && isAlarmFor(queue);
+    }
+
+    public boolean isAlarmFor(QueuePort... queues) {
+        return !Backpressure.alarmFor(queues, node).isEmpty();
+    }
+
+    /** Whether the client should send no messages. In a cluster, only a message's route tells which alarms apply. */
+    public boolean isClosed() {
+        return !parked.isEmpty() || (node.isAlarm() && isSingleNode());
+    }
+
+    /** Whether a new message for these queues must be parked: for an alarm, or behind earlier messages. */
+    public boolean blocks(QueuePort[] queues) {
+        return !parked.isEmpty() || isAlarmFor(queues);
+    }
+
+    /** The first frame of a message has arrived. Decoding stops here if an alarm blocks every route. */
+    public void beginPublish() {
+        if (!generalAlarm.isEmpty()) {
+            isMidMessage = true;
+            alarmWatch.start();
+        }
+    }
+
+    /** Parks a message. Above {@code maxBytes}, decoding stops until all parked messages are published. */
+    public void park(Parked message, long maxBytes) {
+        parked.add(message);
+        barrier.parked();
+        countParked(message.footprint());
+        isFull |= parkedBytes > maxBytes || !connection.memory().mayPark();
+        alarmWatch.start();
+    }
+
+    private void countParked(long bytes) {
+        parkedBytes += bytes;
+        connection.memory().park(parkedBytes);
+    }
+
+    /** Runs an action once no message is parked. Decoding stops until then. */
+    public void afterParked(Runnable action) {
+        if (parked.isEmpty()) {
+            action.run();
+        } else {
+            afterParked.add(action);
+            isFull = true;
+        }
+    }
+
+    /** Whether decoding has stopped for an alarm. */
+    boolean isWaiting() {
+        return isMidMessage || isFull;
+    }
+
+    /** Called every second. A new binding can free a parked message although no alarm has changed. */
+    void onTick() {
+        if (isMidMessage || !parked.isEmpty()) {
+            retry();
+        }
+    }
+
+    private void retry() {
+        boolean mayResume = isWaiting() || credit.isOverdrawn();
+        readAlarms();
+        isMidMessage &= !generalAlarm.isEmpty();
+        publishParked();
+        reportBlocked();
+        if (onAlarmChange != null) {
+            onAlarmChange.run();
+        }
+        if (mayResume && !isWaiting()) {
+            context.output().resume();
+        }
+    }
+
+    private void publishParked() {
+        for (Parked next = parked.peek(); next != null; next = parked.peek()) {
+            if (!next.tryPublish()) {
+                return;
+            } else if (parked.remove(next)) { // A failed publish may have stopped the gate.
+                countParked(-next.footprint());
+            }
+        }
+        isFull = false;
+        barrier.unparked(true);
+        List<Runnable> due = List.copyOf(afterParked);
+        afterParked.clear();
+        due.forEach(Runnable::run);
+    }
+
+    private void reportBlocked() {
+        String alarm = "";
+        if (isWaiting()) {
+            alarm = parked.isEmpty()
+                    ? generalAlarm
+                    : Backpressure.alarmFor(parked.element().queues(), node);
+        }
+        if (alarm.isEmpty() == isBlocked) {
+            isBlocked = !isBlocked;
+            onBlocked.accept(alarm);
+        }
+    }
+
+    /** The state that operators see. */
+    public ConnectionInfo.State state() {
+        if (isBlocked) {
+            return ConnectionInfo.State.BLOCKED;
+        }
+        return awaitsCredit() || context.loop().nowMillis() - creditWaitMillis < FLOW_MILLIS
+                ? ConnectionInfo.State.FLOW
+                : ConnectionInfo.State.RUNNING;
+    }
+}
