@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ElasticRouterTest extends RouterScenario {
     private static final int KEYS = 40;
 
-    private record Received(Channel member, String key, int round, long tag) {}
+    private record Received(Channel member, String key, int round, long tag, long assignment) {}
 
     private final List<Received> received = new CopyOnWriteArrayList<>();
 
@@ -64,6 +64,13 @@ class ElasticRouterTest extends RouterScenario {
         acknowledge(1, leaving);
         await().until(() -> received.size() == 3 * KEYS);
         assertThat(members(2).values()).hasSize(KEYS).containsOnly(staying);
+        owners.forEach((key, owner) -> assertThat(received.stream()
+                        .filter(one -> one.key.equals(key))
+                        .map(Received::assignment)
+                        .distinct())
+                .as("one number for each leader and member of %s", key)
+                .isSorted()
+                .hasSize(owner.equals(leaving) ? 3 : 2));
     }
 
     private Channel join(JumpMq at, String queue, Map<String, Object> arguments) throws Exception {
@@ -73,11 +80,15 @@ class ElasticRouterTest extends RouterScenario {
                 queue,
                 false,
                 "member",
+                false,
+                false,
+                Map.of("x-assignment-headers", true),
                 (tag, delivery) -> received.add(new Received(
                         channel,
                         delivery.getProperties().getHeaders().get("key").toString(),
                         Integer.parseInt(new String(delivery.getBody(), UTF_8)),
-                        delivery.getEnvelope().getDeliveryTag())),
+                        delivery.getEnvelope().getDeliveryTag(),
+                        (Long) delivery.getProperties().getHeaders().get("x-assignment"))),
                 tag -> {});
         return channel;
     }

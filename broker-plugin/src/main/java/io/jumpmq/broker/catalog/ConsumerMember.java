@@ -10,13 +10,16 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.LongString;
 import io.jumpmq.value.ReplyCode;
 import java.util.Arrays;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A consumer's arguments {@code x-member-id} and {@code x-weight}. Only an elastic queue reads them. */
+/** A consumer's arguments that only an elastic queue reads. */
 public final class ConsumerMember {
-    static final String ID = "x-member-id";
-    static final String WEIGHT = "x-weight";
+    private static final String ID = "x-member-id";
+    private static final String WEIGHT = "x-weight";
+    private static final String HEADERS = "x-assignment-headers";
+    static final Set<String> NAMES = Set.of(ID, WEIGHT, HEADERS);
 
     private ConsumerMember() {}
 
@@ -26,7 +29,7 @@ public final class ConsumerMember {
      * @param arguments returns the value of a name, typed as in a field table; null if there is none
      * @throws AmqpException PRECONDITION_FAILED if a value is invalid
      */
-    public static MemberOptions of(Function<String, @Nullable Object> arguments, QueueRecord queue) {
+    public static MemberOptions of(Function<String, @Nullable Object> arguments, QueueRecord queue, Catalog catalog) {
         if (queue.settings().elastic() == null) {
             return MemberOptions.DEFAULT;
         }
@@ -35,7 +38,21 @@ public final class ConsumerMember {
         return new MemberOptions(
                 id == null ? null : id(id, queue),
                 weight == null ? MemberOptions.DEFAULT.weight() : weight(TextValues.parse(weight), queue),
-                0);
+                0,
+                wantsHeaders(arguments.apply(HEADERS), queue, catalog));
+    }
+
+    private static boolean wantsHeaders(@Nullable Object value, QueueRecord queue, Catalog catalog) {
+        if (value == null) {
+            return false;
+        }
+        if (!(TextValues.parse(value) instanceof Boolean wants)) {
+            throw invalid(HEADERS, queue, "expected true or false");
+        }
+        if (wants && !catalog.cluster().allKnow(ClusterRecord.STATE_RECORDS)) {
+            throw invalid(HEADERS, queue, "not supported by all nodes of the cluster; finish the upgrade first");
+        }
+        return wants;
     }
 
     private static int weight(Object value, QueueRecord queue) {

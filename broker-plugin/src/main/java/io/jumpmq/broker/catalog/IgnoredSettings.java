@@ -46,8 +46,9 @@ public final class IgnoredSettings {
             .filter(name -> !Policy.keysWithoutEffect().contains(withoutPrefix(name)))
             .collect(Collectors.toUnmodifiableSet());
 
-    private static final Set<String> CONSUMER_ARGUMENTS =
-            Set.of("x-priority", ConsumerMember.ID, ConsumerMember.WEIGHT);
+    private static final Set<String> CONSUMER_ARGUMENTS = Stream.concat(
+                    Stream.of("x-priority"), ConsumerMember.NAMES.stream())
+            .collect(Collectors.toUnmodifiableSet());
 
     /** A plugin's type may read any argument, so only these are judged. */
     private static final Set<String> BUILT_IN_TYPES =
@@ -142,7 +143,7 @@ public final class IgnoredSettings {
 
     public static List<IgnoredSetting> ofConsumer(QueueRecord queue, FieldTable arguments) {
         return ofArguments(arguments, name -> {
-            boolean isForMembers = name.equals(ConsumerMember.ID) || name.equals(ConsumerMember.WEIGHT);
+            boolean isForMembers = ConsumerMember.NAMES.contains(name);
             return isForMembers && !queue.isElastic() ? ELASTIC_ONLY : unsupported(name, CONSUMER_ARGUMENTS);
         });
     }

@@ -30,6 +30,7 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
 
     private final QueueMemory memory;
     private final Forwarder forwarder;
+    private final Runnable wake;
     private final @Nullable DelayOutput delays;
     private final MessageQueue core;
     private final QueueDeletion deletion;
@@ -37,7 +38,7 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     /**
      * Creates the core, too. Its {@code x-expires} counts from the update with which it starts.
      *
-     * @param onCredit called when dead letters may be sent again
+     * @param wake has the core tick soon
      */
     LocalOutput(
             QueueContext context,
@@ -46,13 +47,14 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
             QueueMailbox mailbox,
             QueueMemory memory,
             MessageLog log,
-            Runnable onCredit) {
+            Runnable wake) {
         this.context = context;
         this.queue = queue;
         this.loop = loop;
 
         this.memory = memory;
-        this.forwarder = new Forwarder(context, queue, loop, mailbox, onCredit);
+        this.forwarder = new Forwarder(context, queue, loop, mailbox, wake);
+        this.wake = wake;
         this.delays = queue.isHolding() ? new DelayedPublisher(context, queue, loop, mailbox, forwarder) : null;
         this.core = new MessageQueue(queue.name(), queue.settings(), this, log, 0);
         this.deletion = new QueueDeletion(context, queue, loop, mailbox, core);
@@ -141,6 +143,11 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     @Override
     public long holdIds(long bytes) {
         return memory.holdIds(bytes);
+    }
+
+    @Override
+    public void wake() {
+        wake.run();
     }
 
     @Override

@@ -122,7 +122,10 @@ final class ChannelConsuming {
                 consumerPrefetch,
                 prefetch.isLimited(),
                 ConsumerPriority.of(consume.arguments(), queue),
-                ConsumerMember.of(consume.arguments()::get, queue));
+                ConsumerMember.of(
+                        consume.arguments()::get,
+                        queue,
+                        connection.context().broker().catalog()));
         connection.context().broker().consuming(queue, consume.arguments(), consume.noAck());
         Method answer = consume.nowait() ? null : new Method.BasicConsumeOk(tag);
         Receiver<ConsumeOutcome> outcomes =

@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp10;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ConsumerMember;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.settings.MemberOptions;
@@ -24,8 +25,8 @@ final class ConsumerProperties {
     }
 
     /** See {@link ConsumerMember#of}. */
-    static MemberOptions member(Sender link, QueueRecord queue) {
-        return ConsumerMember.of(name -> get(link, name), queue);
+    static MemberOptions member(Sender link, QueueRecord queue, Catalog catalog) {
+        return ConsumerMember.of(name -> get(link, name), queue, catalog);
     }
 
     /** Integers and text have the types of a field table. */

@@ -220,6 +220,19 @@ class ElasticDeclarationTest {
     }
 
     @Test
+    void assignmentHeadersWaitForTheLastNodeToBeUpgraded() {
+        found();
+        QueueRecord queue = catalog.queue("q", ELASTIC);
+        Map<String, Object> arguments = Map.of("x-assignment-headers", true);
+        catalog.run(new Command.AdmitMember(SECOND, 4));
+        assertRefused(() -> ConsumerMember.of(arguments::get, queue, catalog.catalog), "finish the upgrade");
+
+        catalog.run(new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION));
+        assertThat(ConsumerMember.of(arguments::get, queue, catalog.catalog).assignmentHeaders())
+                .isTrue();
+    }
+
+    @Test
     void elasticQueuesWaitForTheLastNodeToBeUpgraded() {
         found();
         catalog.run(new Command.AdmitMember(SECOND, 2));

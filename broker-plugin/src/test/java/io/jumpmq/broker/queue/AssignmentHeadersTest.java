@@ -12,6 +12,7 @@ import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.ring.hash.ElasticHash;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code x-assignment} in the queue's core. The clock stands still, so only the log keeps the numbers rising. */
@@ -77,6 +78,25 @@ class AssignmentHeadersTest {
         join(true);
         flush();
         assertThat(next()).isGreaterThan(before);
+    }
+
+    @Test
+    @Tag("slow")
+    void deliveriesWaitWhenTheSafeNumbersRunOut() {
+        List<QueueConsumer> both = List.of(join(true), join(true));
+        flush();
+        long first = next();
+        for (int used = 1; used < 1 << 20; used++) {
+            next();
+            test.channel.heard();
+            both.forEach(consumer -> consumer.windowBytes = 10_000);
+        }
+        test.publish(Letter.of("").key("k"));
+        assertThat(test.channel.taken()).isEmpty();
+
+        flush();
+        test.acknowledge(test.channel.taken().get(0));
+        assertThat(next()).isEqualTo(first + (1 << 20) + 1);
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.jumpmq.value.LongString;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -96,6 +97,44 @@ class ElasticFailoverTest extends FailoverScenario {
         cluster.await("the hand-over", () -> cluster.isLedBy(Q, LEADER));
         assertThat(owners()).isEqualTo(before);
         assertThat(members.values()).allMatch(member -> member.failures().isEmpty());
+    }
+
+    @Test
+    void assignmentNumbersRiseThroughAFailoverAndARestart() throws IOException {
+        cluster.declareQuorum(Q, ELASTIC);
+        RecordingClient member = join("m", STABLE, Map.of("x-assignment-headers", true));
+        LongSummaryStatistics first = assignments(member);
+        assertThat(assignments(member).getSum()).isEqualTo(first.getSum());
+
+        cluster.crash(LEADER);
+        cluster.awaitFailover(Q);
+        LongSummaryStatistics second = assignments(member);
+        assertThat(second.getMin()).isGreaterThan(first.getMax());
+
+        cluster.start(LEADER);
+        cluster.await(
+                "three replicas",
+                () -> cluster.queue(STABLE, Q).replicas().inSync().size() == 3);
+        cluster.beginHandOver(Q, LEADER);
+        cluster.await("the hand-over", () -> cluster.isLedBy(Q, LEADER));
+        assertThat(assignments(member).getMin()).isGreaterThan(second.getMax());
+    }
+
+    /** Sends a round to a single member, and returns the values of {@code x-assignment}. */
+    private LongSummaryStatistics assignments(RecordingClient member) {
+        publishRound(connect().confirming()).awaitConfirms();
+        LongSummaryStatistics numbers = new LongSummaryStatistics();
+        cluster.await("a message for each key", () -> {
+            for (RecordingClient.Received delivery : List.copyOf(member.deliveries)) {
+                numbers.accept(
+                        ((Number) delivery.content().properties().headers().get("x-assignment")).longValue());
+                member.deliveries.remove(delivery);
+                member.send(new Method.BasicAck(delivery.tag(), false));
+            }
+            return numbers.getCount() == KEYS;
+        });
+        cluster.run(200);
+        return numbers;
     }
 
     /** Each loop connects again after a pause of its own, so some have no lane to the new leader yet. */

@@ -118,6 +118,19 @@ class ElasticLinkTest {
     }
 
     @Test
+    void assignmentHeadersArriveAsAnnotations() {
+        attach(0, "x-assignment-headers", "true");
+        talk.grant(0, 10);
+        talk.say(FrameClient.publisher(1, "/queues/" + ELASTIC));
+        talk.publish(1, Conversation.message("", message -> message.setGroupId("a")));
+
+        assertThat(talk.received().get(0).getMessageAnnotations().getValue())
+                .containsKeys(Symbol.valueOf("x-bucket"), Symbol.valueOf("x-assignment"));
+        attach(2, "x-assignment-headers", 1);
+        Conversation.expect(talk.last(Detach.class).getError(), "amqp:precondition-failed", "expected true or false");
+    }
+
+    @Test
     void theGroupIdIsTheKey() {
         attach(0, "x-weight", 1);
         talk.grant(0, 10);
